@@ -98,6 +98,7 @@ class Simulation(PodTracker):
         self.queue = SchedulingQueue()
         self.failed_nodes: set[NodeInfo] = set()
         self.can_provision: Callable[[NodeInfo], bool] = lambda _: True  # whether a cloud has more nodes like this one
+        self.drains_owner: Callable[[Owner], bool] = lambda _: True  # whether drains are simulated for its pods
         self._requested: list[SimulatedPod] = []
         self._bound: list[SimulatedPod] = []
         self._detached: set[Pod] = set()
@@ -131,7 +132,8 @@ class Simulation(PodTracker):
 
     def evictable_pods(self, nodes: Iterable[NodeInfo]) -> list[SimulatedPod]:
         """Return the pods on the nodes that a drain evicts, including those that are terminating."""
-        return [pod for node in nodes for pod in pods_on(node) if self.controller_for(pod.owner).evictable]
+        pods = (pod for node in nodes for pod in pods_on(node) if self.drains_owner(pod.owner))
+        return [pod for pod in pods if self.controller_for(pod.owner).evictable]
 
     def note(self, obstacle: Obstacle) -> None:
         """Record what holds up a pod."""

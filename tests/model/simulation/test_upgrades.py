@@ -221,3 +221,10 @@ def test_the_output_of_each_providers_cli_gives_the_settings(document: Any, expe
 def test_another_document_or_an_invalid_setting_is_an_error(document: Any) -> None:
     with pytest.raises(ValueError, match="node pool"):
         read_descriptions(document)
+
+
+def test_the_unlucky_order_for_one_service_does_not_restart_its_neighbors() -> None:
+    neighbor = [*app("safe", "a1 b1"), budget("safe", {"matchLabels": {"app": "safe"}}, maxUnavailable=1)]
+    settings = replace(profile.load("managed"), node_pools={"other": NodePool(max_unavailable=2)})
+    estimates = matrix.estimate_matrix(snapshot(*pool({}, 40), *PAIR, *neighbor), settings)
+    assert [state(cell_of(estimates, "upgrade", name)) for name in ("web", "safe")] == ["out?", "ok"]

@@ -7,9 +7,10 @@ from dataclasses import dataclass, replace
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.kube.snapshot.snapshot import NotApplicable
+from evenkeel.model.scheduling.scheduler import SMALL_POOL
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation.engine import Process, Simulation
-from evenkeel.model.simulation.model import Backend, Cluster
+from evenkeel.model.simulation.model import Backend, Cluster, Owner
 from evenkeel.model.simulation.simulate import Disruption, Perhaps, ScenarioModel
 from evenkeel.model.simulation.upgrades import pools
 from evenkeel.model.simulation.upgrades.strategy import Strategy, all_at_once
@@ -17,11 +18,15 @@ from evenkeel.model.simulation.upgrades.strategy import Strategy, all_at_once
 
 @dataclass(frozen=True)
 class Upgrade:
-    """The upgrade of some pools. Unless it `must_finish`, it does not matter if a drain is blocked."""
+    """The upgrade of some pools. Unless it `must_finish`, it does not matter if a drain is blocked.
+
+    If `only` has owners, the pods of all others are left out of the drains.
+    """
 
     strategies: tuple[Strategy, ...]
     target: str = ""
     must_finish: bool = True
+    only: frozenset[Owner] = frozenset()
 
     @property
     def nodes(self) -> list[NodeInfo]:
@@ -29,6 +34,8 @@ class Upgrade:
         return [node for strategy in self.strategies for node in strategy.nodes]
 
     def inject(self, simulation: Simulation) -> None:
+        if self.only:
+            simulation.drains_owner = self.only.__contains__
         simulation.start(self._run(simulation), operation=True)
 
     def _run(self, simulation: Simulation) -> Process:
@@ -49,6 +56,8 @@ def with_unlucky_orders(cluster: Cluster, upgrade: Upgrade) -> list[Disruption]:
     """
     strategy_of = {node: each for each in upgrade.strategies for node in each.nodes}
     is_patient = not pools.provided(upgrade.strategies) and all(each.parallel == 1 for each in upgrade.strategies)
+    # In a large pool, the other pods of these nodes would take most of the time, and have their own turn anyway.
+    is_large = len(strategy_of) > SMALL_POOL
     unlucky: dict[Disruption, None] = {}
     for backend in () if is_patient else filter(_is_unprotected, cluster.backends):
         nodes = list(dict.fromkeys(pod.node for pod in backend.pods if pod.ready and pod.node in strategy_of))
@@ -58,7 +67,8 @@ def with_unlucky_orders(cluster: Cluster, upgrade: Upgrade) -> list[Disruption]:
                 for each in upgrade.strategies
                 if (own := tuple(node for node in nodes if strategy_of[node] is each))
             )
-            unlucky[Perhaps(Upgrade(tuple(parts), must_finish=False))] = None
+            only = frozenset(pod.owner for pod in backend.pods if is_large)
+            unlucky[Perhaps(Upgrade(tuple(parts), must_finish=False, only=only))] = None
     return [upgrade, *unlucky]
 
 

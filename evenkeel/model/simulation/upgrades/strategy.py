@@ -10,7 +10,7 @@ from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.kube.quantities import resolve_int_or_percent
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation.engine import Process, Simulation
-from evenkeel.model.simulation.model import Cluster, Trigger, pods_on
+from evenkeel.model.simulation.model import Cluster, Trigger
 from evenkeel.model.simulation.timeline import Deadline
 from evenkeel.model.simulation.timings import FAST_NODE_PROVISIONING_S, NODE_PROVISIONING_S
 
@@ -103,9 +103,8 @@ class Provider:
 def delete_node(simulation: Simulation, node: NodeInfo) -> None:
     """Delete a drained node. Its DaemonSet pods are left as they are, and stand for those of the new node."""
     simulation.state.remove_node(node)
-    for pod in pods_on(node):
-        if simulation.controller_for(pod.owner).evictable:  # it came back after its eviction
-            simulation.delete(pod, Trigger.NODE_RESTARTED)
+    for pod in simulation.evictable_pods([node]):  # it came back after its eviction
+        simulation.delete(pod, Trigger.NODE_RESTARTED)
 
 
 def uncordon(simulation: Simulation, node: NodeInfo) -> None:

@@ -96,7 +96,7 @@ class Drift(Strategy):
                 uncordon(simulation, node)
                 return
             yield simulation.sleep(start_s)
-            simulation.retry_unschedulable(cloud.provision(simulation, node))
+            _join(simulation, node)
         yield from _terminate(simulation, node, self.deadline)
 
     def _give_up(self, simulation: Simulation, node: NodeInfo, obstacles: Iterable[Obstacle]) -> None:

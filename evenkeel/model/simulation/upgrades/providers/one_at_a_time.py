@@ -43,7 +43,8 @@ def _replace(simulation: Simulation, node: NodeInfo) -> Process:
 
 
 def _restart(simulation: Simulation, node: NodeInfo) -> Process:
-    pods = [pod for pod in pods_on(node) if simulation.is_ready(pod) or _is_starting(simulation, pod)]
+    left = (pod for pod in pods_on(node) if simulation.drains_owner(pod.owner))
+    pods = [pod for pod in left if simulation.is_ready(pod) or _is_starting(simulation, pod)]
     for pod in pods:
         simulation.set_unready(pod)
         simulation.set_traffic(pod, Traffic.NONE, Trigger.NODE_RESTARTED)
