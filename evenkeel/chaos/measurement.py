@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
+
+from msgspec.structs import replace
 
 from evenkeel.chaos import access
 from evenkeel.chaos.experiment_run import ExperimentRun
@@ -96,19 +98,51 @@ def _limit(run: ExperimentRun, target: config.Target) -> OutageLimit:
 def _target(
     run: ExperimentRun, file: Path, target: config.Target, samples: Sequence[Sample], measured: Outage
 ) -> Target:
-    kind = target.kind
-    fault = run.fault
-    limit_s, setting = _limit(run, target)
-    verdict = _verdict(measured, limit_s, stops=kind in fault.disruption.stopped_probes)
+    evaluated = evaluate_outage(
+        target,
+        measured,
+        _limit(run, target),
+        run.clock.format_timestamp,
+        stops=target.kind in run.fault.disruption.stopped_probes,
+        cut_short=_cut_short(run, target, samples, measured),
+        share_is_limited="failed-percent" in run.profile.budgets.get(run.fault.id, {}),
+    )
+    return replace(
+        evaluated,
+        latency=Latency(
+            before=latency_quantiles(s for s in samples if s.scheduled < run.injected),
+            during=latency_quantiles(s for s in samples if run.injected <= s.scheduled < run.rollback_finished),
+            after=latency_quantiles(s for s in samples if s.scheduled >= run.rollback_finished),
+        ),
+        samples=file.name if run.settings.run_directory else None,
+        timeline=timeline(samples, run.injected),
+    )
+
+
+def evaluate_outage(
+    target: config.Target,
+    measured: Outage,
+    limit: OutageLimit,
+    timestamp: Callable[[float], str],
+    *,
+    stops: bool,
+    cut_short: bool,
+    share_is_limited: bool = False,
+) -> Target:
+    """Return the result for a target, without its latency and timeline.
+
+    `stops` says that its outage is intended, and `cut_short` that it was not seen to recover by itself.
+    """
+    limit_s, setting = limit
+    verdict = _verdict(measured, limit_s, stops=stops)
     partial = longest_partial_outage(measured.windows, target.interval_s)
-    if partial.seconds <= measured.longest or "failed-percent" in run.profile.budgets.get(fault.id, {}):
+    if partial.seconds <= measured.longest or share_is_limited:
         partial = PartialOutage()  # it adds nothing, or the policy limits the share of failures instead
     if limit_s is not None and partial.seconds > limit_s:
         verdict = FAIL
     reason = _why_unknown(measured, limit_s) if verdict == UNKNOWN else ""
     if verdict == FAIL:
         reason = setting
-    cut_short = _cut_short(run, target, samples, measured)
     if cut_short and verdict == PASS and limit_s is not None:
         verdict = UNKNOWN
         reason = f"out for at least {measured.longest:.1f} s, and not seen to recover by itself"
@@ -118,10 +152,9 @@ def _target(
     if denied and verdict != FAIL:
         verdict = UNKNOWN
         reason = f"not measured: {denied[0].reason} for {denied[0].length:.1f} s"
-    timestamp = run.clock.format_timestamp
     return Target(
         name=target.name,
-        kind=kind,
+        kind=target.kind,
         application=target.application,
         service=target.service,
         probe=target.probe or target.request,
@@ -149,13 +182,6 @@ def _target(
             for window in measured.windows
         ],
         probe_gaps=[ProbeGap(start=timestamp(h.start), end=timestamp(h.end), why=h.reason) for h in measured.holes],
-        latency=Latency(
-            before=latency_quantiles(s for s in samples if s.scheduled < run.injected),
-            during=latency_quantiles(s for s in samples if run.injected <= s.scheduled < run.rollback_finished),
-            after=latency_quantiles(s for s in samples if s.scheduled >= run.rollback_finished),
-        ),
-        samples=file.name if run.settings.run_directory else None,
-        timeline=timeline(samples, run.injected),
     )
 
 

@@ -11,42 +11,22 @@ import typer
 
 from evenkeel.base.wording import printable
 from evenkeel.cli import options
-from evenkeel.cli.disruption import exit_for_verdicts, to_seconds
-from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr
+from evenkeel.cli.disruption import exit_for_verdicts
+from evenkeel.cli.output import exit_on_error, print_result, print_stderr
 
 
-def watch_writes(
-    watch: Annotated[
-        str,
-        typer.Option(
-            metavar="DURATION",
-            help="Inject nothing: write to --data for this long while you disrupt it yourself, then find acknowledged "
-            "writes that are lost, duplicated or reordered.",
-        ),
-    ] = "",
-    data: str = "",
-    data_rate: float = 100.0,
-    data_clients: Annotated[
-        int, typer.Option(min=1, max=256, metavar="N", help="Concurrent writers, with --watch.")
-    ] = 4,
-    run_dir: options.RunDir = None,
-    output: options.Output = "text",
-) -> None:
-    """Write for a while, read everything back, remove what was written, and evaluate the history."""
+def watch_writes(data: str, seconds: float, rate: float, clients: int, directory: Path, output: str) -> None:
+    """Write to the URL `data` for a while, read everything back, remove what was written, and evaluate the history."""
     from evenkeel.chaos.data import readback
     from evenkeel.chaos.data.history import HistoryError
     from evenkeel.chaos.data.system import DataError, display_url
     from evenkeel.chaos.data.writer import Writer
-    from evenkeel.chaos.safety.state import state_directory
 
-    seconds = to_seconds(watch, "--watch")
-    if not data:
-        exit_with_error("--watch needs the URL of a database or queue, in --data or $EVENKEEL_DATA")
-    writer = Writer(data, run_dir or state_directory() / "samples", data_rate, data_clients)
+    writer = Writer(data, directory, rate, clients)
     try:
         with exit_on_error(DataError, HistoryError, OSError):
             writer.start()
-            print_stderr(f"writing to {display_url(data)} for {watch}; Ctrl-C ends it sooner")
+            print_stderr(f"writing to {display_url(data)} for {seconds:g} s; Ctrl-C ends it sooner")
             try:
                 time.sleep(seconds)
             except KeyboardInterrupt:

@@ -62,10 +62,10 @@ def to_seconds(duration: str, option: str) -> float:
 
 def with_settings(extra_options: options.OptionGroup) -> Callable[[options.Command], options.Command]:
     """Return a decorator that passes `DISRUPTION_OPTIONS` and `extra_options` to a command as `settings`."""
-    return options.with_options(DISRUPTION_OPTIONS | extra_options, "settings", _build_settings)
+    return options.with_options(DISRUPTION_OPTIONS | extra_options, "settings", build_settings)
 
 
-def _build_settings(**values: Any) -> Settings:
+def build_settings(**values: Any) -> Settings:
     """Build the settings from the values of a command's options. Without a kubeconfig, they select the lab."""
     from evenkeel.chaos.settings import from_options
     from evenkeel.kube import clusters

@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from evenkeel.cli import data, faults, load, options
+from evenkeel.cli import faults, load, options, watch
 from evenkeel.cli.disruption import (
     EDGE_OPTIONS,
     EXPERIMENT_OPTIONS,
@@ -41,7 +41,7 @@ NAMESPACE_OPTION: options.OptionGroup = {
     Mode(faults.run_faults, {"faults"}),
     Mode(faults.run_soak, {"soak"}),
     Mode(load.run_load_tests, {"load"}),
-    Mode(data.watch_writes, {"watch"}),
+    Mode(watch.observe, {"watch", "during"}),
 )
 @with_settings(EXPERIMENT_OPTIONS | NAMESPACE_OPTION | {"dependencies_file": EDGE_OPTIONS["dependencies_file"]})
 def prove(
@@ -66,6 +66,8 @@ def prove(
     Plans the fewest faults that test the failure matrix's estimates, measures their impact, and writes a report.
 
     With --fault, --soak or --load, it runs the tests that you choose on --app instead.
+
+    With --watch or --during, it changes nothing, and measures a disruption of your own, such as a node upgrade.
 
     Exit codes: 1 a weakness was found, a test failed or an estimate was refuted, 2 interrupted, 4 invalid input.
 

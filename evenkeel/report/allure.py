@@ -156,7 +156,9 @@ def _steps(experiment: Experiment) -> list[Any]:
     if experiment.injected:
         steps.append(
             _step(
-                f"Injected: {experiment.title or experiment.name} on {experiment.target}",
+                f"Injected: {experiment.title or experiment.name} on {experiment.target}"
+                if experiment.observed is None
+                else f"Observed: {experiment.title}",
                 Status.PASSED,
                 experiment.injected,
                 experiment.proven,

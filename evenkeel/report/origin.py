@@ -54,6 +54,10 @@ def redacted_command(arguments: Sequence[str]) -> str:
         name = previous if previous.startswith("-") and "=" not in previous else ""
         if name.endswith("app-header") or argument.partition("=")[0].endswith("app-header"):
             argument = re.sub(r":.*", f":{redact.HIDDEN}", argument, flags=re.DOTALL)
+        if name == "--during":  # a shell command can hold a secret in any form
+            argument = redact.HIDDEN
+        elif argument.startswith("--during="):
+            argument = f"--during={redact.HIDDEN}"
         words.append(redact.message(f"{name}={argument}").partition("=")[2])
     return shlex.join(words)
 

@@ -25,7 +25,7 @@ class Event(msgspec.Struct, frozen=True, kw_only=True):
     """An event of an experiment. `t_s` is in seconds since the injection."""
 
     t_s: float
-    kind: str  # injected, proven, detected, acted, recovered, healed, healthy
+    kind: str  # injected or began, proven, detected, acted, recovered, healed, healthy
     what: str
 
 
@@ -33,8 +33,9 @@ def events(experiment: Experiment) -> list[Event]:
     """Return the experiment's events in chronological order. The chart numbers them in this order, from 1."""
     e = experiment
     milestones = [
-        ("injected", e.injected, e.title or e.name),
+        ("injected" if e.observed is None else "began", e.injected, e.title or e.name),
         ("proven", e.proven, e.proof.what),
+        ("ended", None if e.observed is None else e.finished, ""),
         ("healed", e.healed, "the fault was rolled back"),
         ("healthy", e.healthy, "the cluster is healthy again"),
     ]

@@ -245,7 +245,8 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
     if gap and worst.effect is Effect.OK:
         return None
     hit = experiment.target.partition(" (")[0]
-    estimate = estimate_for_target(cell, hit)
+    # An observed drain moves pods to nodes that had none when the estimate was made.
+    estimate = estimate_for_target(cell, hit) if experiment.observed is None else cell
     unhurt_bystander = worst.effect is Effect.OK and _stood_by(row, cell, experiment)
     if unhurt_bystander and (estimate.effect in (Effect.OK, Effect.UNKNOWN) or _missed_cause(row, cell, experiment)):
         return None
@@ -298,7 +299,8 @@ def _measures_cell(experiment: Experiment, target: Target, row: Row, cell: Cell)
 def _shows_harm(experiment: Experiment, target: Target, row: Row, cell: Cell) -> bool:
     """Return whether requests to the service of `row` failed in some case of the scenario, whichever pods it hit."""
     faults = (cell.fault, *_RELATED_FAULTS.get(cell.scenario, ()))
-    if not experiment.fault or experiment.fault not in faults or target.kind != row.probed_as:
+    is_case = (experiment.fault and experiment.fault in faults) or cell.scenario in (experiment.observed or ())
+    if not is_case or target.kind != row.probed_as:
         return False
     if row.shares_workload and target.service != row.name:
         return False

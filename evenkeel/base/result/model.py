@@ -437,6 +437,10 @@ class Experiment(Struct, kw_only=True):
     simulated: Annotated[
         bool, Meta(description="true: the fault was injected into a substitute for the real component")
     ] = False
+    observed: Annotated[
+        list[Scenario] | None,
+        Meta(description="if it was only observed, the scenarios for which its harm counts; null: it was injected"),
+    ] = None
     blast_radius: Annotated[list[str], Meta(description="the services whose last Ready pod was hit, with consent")] = []
     hit: Annotated[
         list[str] | None,

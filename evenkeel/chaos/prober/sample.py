@@ -11,7 +11,7 @@ import contextlib
 import os
 import time
 import zlib
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from enum import IntEnum
 from pathlib import Path
 
@@ -165,6 +165,28 @@ def read(path: Path) -> Recording:
     except (msgspec.MsgspecError, IndexError, ValueError) as error:
         raise SamplesError(f"{path}: samples were changed after the prober had written them ({error})") from error
     return Recording(targets=header.targets, samples=samples, began=header.began, suspended_s=suspended_s)
+
+
+def stream(path: Path) -> Iterator[Sample]:
+    """Yield the samples of a file in order of completion, without holding them in memory.
+
+    Raises:
+        SamplesError: The file was modified, or has no end marker. The samples before that point are yielded first.
+        OSError: The file can't be read.
+    """
+    with path.open("rb") as file:
+        checksum = zlib.crc32(file.readline())
+        try:
+            for line in file:
+                if line.startswith(b"{"):
+                    if msgspec.json.decode(line, type=_EndMarker).checksum == checksum:
+                        return
+                    break
+                checksum = zlib.crc32(line, checksum)
+                yield _sample_decoder.decode(line)
+        except msgspec.MsgspecError:
+            pass
+    raise SamplesError(f"{path}: the samples are incomplete, or were changed after the prober had written them")
 
 
 class Writer:

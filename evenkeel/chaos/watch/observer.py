@@ -1,0 +1,183 @@
+"""Probes the chosen services and follows the cluster, from a healthy start until the disruption has settled."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos import result
+from evenkeel.chaos.prober import sample
+from evenkeel.chaos.prober.config import Config
+from evenkeel.chaos.prober.outage import INCONCLUSIVE_REASONS, RESOLUTION_S, SUCCESS_THRESHOLD, Interval, MeasurementGap
+from evenkeel.chaos.prober.prober import Prober
+from evenkeel.chaos.prove.estimation import estimate
+from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.result import UNKNOWN, Check, Result
+from evenkeel.chaos.runner import UsageError
+from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.watch import results, subjects
+from evenkeel.chaos.watch.attribution import SETTLE_S, Disruption, find_disruptions
+from evenkeel.chaos.watch.follower import FORBIDDEN, NODES_PATH, Follower
+from evenkeel.chaos.watch.history import History
+from evenkeel.chaos.watch.period import wait_until
+from evenkeel.chaos.watch.series import Series
+from evenkeel.kube.rest import Rest, RestError
+
+MAX_DURATION_S = 30 * 86400.0
+BASELINE_S = 10.0
+MAX_SETTLING_S = 300.0
+MAX_LISTED_GAPS = 20
+GAP_CHECK = "not-observed"
+
+
+class Observer:
+    """One observation. It sends the API server only GET requests, and no probes."""
+
+    def __init__(self, settings: Settings, scope: Scope) -> None:
+        """Estimate the failure matrix, and prepare the probes.
+
+        Raises:
+            ClusterError: The cluster can't be read.
+            UsageError: No chosen service can be observed.
+            ValueError: The policy or a probe is invalid.
+        """
+        rest = Rest.for_cluster(settings.open_cluster())
+        self._sees_nodes = _may_list_nodes(rest)
+        if self._sees_nodes:  # the namespace only chooses the services
+            settings = replace(settings, namespace="")
+        self.estimates = estimate(settings, scope)
+        self._profile = settings.load_profile()
+        self.subjects = subjects.find_subjects(self.estimates, settings, self._profile, rest)
+        self.unprobed = sorted(self.estimates.application.services.keys() - {each.row.name for each in self.subjects})
+        selectors = subjects.selectors(self.estimates, self.subjects)
+        namespaces = {name.partition("/")[0] for name in selectors}
+        self._follower = Follower(rest, History(selectors), namespaces, nodes=self._sees_nodes)
+        self._prober: Prober | None = None
+        self._since = self._unix_offset_s = self._suspended_s = 0.0
+        self.disruptions: Sequence[Disruption] = ()
+
+    def start(self, directory: Path) -> None:
+        """Begin to observe, and return when every probe succeeds. The samples are written to `directory`.
+
+        Raises:
+            UsageError: A probe fails already.
+            ClusterError: The nodes or pods can't be read.
+            ProberError: The prober did not start.
+        """
+        self._follower.start()
+        targets = [subject.target for subject in self.subjects]
+        if any(target.api for target in targets):
+            raise UsageError("a URL of the API server's service proxy can't be observed; use the service's own URL")
+        config = Config(targets=targets, samples=str(directory / results.SAMPLES_FILE), max_duration_s=MAX_DURATION_S)
+        prober = self._prober = Prober(config)
+        prober.start()
+        slowest_s = max(SUCCESS_THRESHOLD * target.interval_s + target.timeout_s for target in targets)
+        if not wait_until(lambda: not any(_failing(prober)), BASELINE_S + slowest_s):
+            raise UsageError(
+                f"nothing was started, because requests fail already: {'; '.join(_failing(prober))}; "
+                "check the URL and the service"
+            )
+        self._since = time.monotonic()
+        self._unix_offset_s = time.time() - self._since
+        self._suspended_s = sample.suspended_s()
+
+    def is_settled(self, since: float) -> bool:
+        """Return whether no followed pod is starting or terminating, and none has changed lately or `since` then."""
+        with self._follower.lock:
+            history = self._follower.history
+            is_quiet = time.monotonic() > max(since, history.pods_changed) + SETTLE_S
+            return is_quiet and self._follower.is_current and not history.unsettled()
+
+    def stop(self) -> list[MeasurementGap]:
+        """Stop probing and following, and return when the cluster could not be read. It may be called again."""
+        gaps = self._follower.stop()
+        if self._prober is not None and self._prober.alive:
+            self._prober.stop()
+        return gaps
+
+    def conclude(self, checks: Sequence[Check] = ()) -> list[Result]:
+        """Stop, and return the experiments. The last one gets `checks`, and says what was not observed."""
+        assert self._prober is not None
+        period = Interval(self._since, time.monotonic())
+        was_current = self._follower.is_current
+        gaps = self.stop()
+        history = self._follower.history
+        self.disruptions = find_disruptions(history.episodes, history.losses, self.estimates.application.detection_s)
+        series = [Series(each.target, period.start, self._periods_of(each.row.name)) for each in self.subjects]
+        breaks = [f"the prober ended early: {self._prober.ended_early}"] if self._prober.ended_early else []
+        if (suspended_s := sample.suspended_s() - self._suspended_s) > RESOLUTION_S:
+            breaks.append(f"this machine was suspended for {suspended_s:.1f} s, and later times are early by as much")
+        try:
+            for each in sample.stream(self._prober.path):
+                series[each.target].add(each)
+        except (sample.SamplesError, OSError) as error:
+            breaks.append(str(error))
+        for one in series:
+            one.finish(period.end)
+        observation = results.Observation(
+            period=period,
+            subjects=self.subjects,
+            series={one.target.name: one for one in series},
+            disruptions=self.disruptions,
+            rows={row.name: row for row in self.estimates.matrix.rows},
+            profile=self._profile,
+            timestamp=self._timestamp,
+            checks=[*checks, *self._gap_checks(breaks, gaps, was_current=was_current)],
+            unprobed=self.unprobed,
+            continuous=not breaks,
+        )
+        return results.experiments(observation)
+
+    def _periods_of(self, service: str) -> list[Interval]:
+        concerning = (each for each in self.disruptions if any(loss.service == service for loss in each.losses))
+        return [results.period_of(disruption) for disruption in concerning]
+
+    def _timestamp(self, monotonic_s: float) -> str:
+        return result.timestamp(monotonic_s + self._unix_offset_s)
+
+    def _gap_checks(
+        self, breaks: Sequence[str], gaps: Sequence[MeasurementGap], *, was_current: bool
+    ) -> Iterator[Check]:
+        """Yield what was not observed. It decides the verdict if it may hide an outage, and not only its cause."""
+        history = self._follower.history
+        hidden_outages = list(breaks)
+        if not was_current:
+            hidden_outages.append("the cluster could not be read at the end, so a disruption may have been going on")
+        elif unsettled := history.unsettled():
+            hidden_outages.append(f"pods of {join_truncated(unsettled)} were still starting or terminating at the end")
+        longest = sorted(gaps, key=lambda gap: -gap.length)[:MAX_LISTED_GAPS]
+        hidden_causes = [f"{gap.reason} for {gap.length:.0f} s from {self._timestamp(gap.start)}" for gap in longest]
+        if len(gaps) > len(longest):
+            hidden_causes.append(f"the cluster could not be read in {len(gaps) - len(longest)} shorter periods")
+        if not self._sees_nodes:
+            hidden_causes.append("this account may not list nodes, so a drain shows only as evictions")
+        if history.is_full:
+            hidden_causes.append("there were so many changes that the earliest were forgotten")
+        yield from (Check(name=GAP_CHECK, verdict=UNKNOWN, message=message) for message in hidden_outages)
+        for message in hidden_causes:
+            yield Check(name=GAP_CHECK, verdict=UNKNOWN, message=message, affects_verdict=False)
+
+
+def _may_list_nodes(rest: Rest) -> bool:
+    try:
+        rest.request("GET", NODES_PATH, {"limit": 1})
+    except RestError as error:
+        if error.status != FORBIDDEN:
+            raise
+        return False
+    return True
+
+
+def _failing(prober: Prober) -> Iterator[str]:
+    """Yield a phrase for each target whose latest probes have not all succeeded."""
+    for name, samples in prober.recording().samples.items():
+        latest = [each for each in samples if each.outcome is not sample.Outcome.SKIPPED][-SUCCESS_THRESHOLD:]
+        if failed := next((each for each in latest if not each.ok), None):
+            reason = INCONCLUSIVE_REASONS.get(failed.outcome, f"status {failed.status}")
+            yield f"{name}: {sample.FAILURE_MESSAGES.get(failed.outcome, reason)}"
+        elif len(latest) < SUCCESS_THRESHOLD:
+            yield f"{name}: no response yet"

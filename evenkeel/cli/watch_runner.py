@@ -1,0 +1,161 @@
+"""Runs an observation of services, writes its report, and prints its summary."""
+
+from __future__ import annotations
+
+import sys
+import time
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from evenkeel.base.result import model
+from evenkeel.base.result.measurement import with_measurements, worst_measurement
+from evenkeel.base.result.verdict import EXIT_INTERNAL_ERROR, exit_code_for
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.prober.prober import ProberError
+from evenkeel.chaos.prove import recording
+from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.result import FAIL, UNKNOWN, Check, Result, Target, outage_text
+from evenkeel.chaos.runner import UsageError
+from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.watch import period
+from evenkeel.chaos.watch.observer import MAX_SETTLING_S, Observer
+from evenkeel.chaos.watch.results import REMAINDER, SAMPLES_FILE
+from evenkeel.chaos.watch.subjects import HOW_TO_PROBE
+from evenkeel.cli.output import exit_on_error, print_result, print_stderr, wrap_to_terminal
+from evenkeel.cli.prove_runner import WRITE_HINT
+from evenkeel.cli.prove_text import REACHABILITY_NOTE
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.report import matrix, wording
+from evenkeel.report.writer import RunWriter
+
+MAX_NAMES = 8
+
+
+def execute(service: str, settings: Settings, command: str, seconds: float, *, json: bool) -> int:
+    """Observe while `command` runs, or without one for `seconds`. Write the report, and return the exit code."""
+    if service and settings.namespace and "/" not in service:
+        service = f"{settings.namespace}/{service}"
+    scope = Scope(service=service) if service else Scope(namespace=settings.namespace)
+    with exit_on_error(UsageError, ClusterError, ValueError):
+        observer = Observer(settings, scope)
+    with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
+        writer = recording.start_run(observer.estimates.snapshot, settings)
+    assert writer.directory is not None
+    with period.collected_signals() as signals:
+        try:
+            with exit_on_error(UsageError, ClusterError), exit_on_error(ProberError, code=EXIT_INTERNAL_ERROR):
+                try:
+                    observer.start(writer.directory)
+                except (UsageError, ClusterError, ProberError) as error:
+                    (writer.directory / SAMPLES_FILE).unlink(missing_ok=True)
+                    writer.run.problems.append(str(error))
+                    writer.finish(model.State.FINISHED, exit_code_for(failed=False, bad_input=True))
+                    raise
+            experiments = observer.conclude(_wait(observer, command, seconds, signals, json=json))
+        finally:
+            observer.stop()
+        return _conclude(observer, writer, experiments, interrupted=bool(signals), json=json)
+
+
+def _wait(observer: Observer, command: str, seconds: float, signals: list[int], *, json: bool) -> list[Check]:
+    names = list(dict.fromkeys(subject.row.name for subject in observer.subjects))
+    _say(f"Observing {join_truncated(names, MAX_NAMES)}. Ctrl-C ends it sooner, and still writes the report.")
+    if observer.unprobed:
+        _say(_unprobed_sentence(observer.unprobed))
+    if not command or signals:
+        period.wait_until(lambda: signals, seconds)
+        return []
+    check = period.run_command(command, signals, _say, stdout=sys.__stderr__ if json else None)
+    ended = time.monotonic()
+    _say(f"{check.message.capitalize()}." + ("" if signals else " Observing until the pods have settled."))
+    period.wait_until(lambda: signals or observer.is_settled(ended), MAX_SETTLING_S)
+    return [check]
+
+
+def _say(text: str) -> None:
+    print_stderr(wrap_to_terminal(text))
+
+
+def _conclude(
+    observer: Observer, writer: RunWriter, experiments: list[Result], *, interrupted: bool, json: bool
+) -> int:
+    run = writer.run
+    run.experiments = experiments
+    run.matrix = replace(with_measurements(observer.estimates.matrix, experiments), evaluated=False)
+    code, reason = exit_status(experiments, interrupted=interrupted)
+    with exit_on_error(OSError, hint=WRITE_HINT):
+        writer.finish(model.State.INTERRUPTED if interrupted else model.State.FINISHED, code)
+    text = wrap_to_terminal("\n".join(summary(run, len(observer.disruptions))), hanging=3)
+    ending = wrap_to_terminal(f"\nExit code {code}: {reason}.", hanging=3) if code else ""
+    print_result(run, f"{text}\nReport: {writer.report_path}{ending}", json=json)
+    for error in writer.errors:
+        print_stderr(f"ERROR: {error}")
+    return code
+
+
+def exit_status(experiments: Sequence[Result], *, interrupted: bool) -> tuple[int, str]:
+    """Return the exit code and its reasons. A failure of the command is always the first of them."""
+    checks = [check for each in experiments for check in each.checks]
+    failures = [check.message for check in checks if check.verdict is FAIL]
+    late = dict.fromkeys(target.service for each in experiments for target in each.targets if target.verdict is FAIL)
+    if late:
+        failures.append(f"an outage of {join_truncated(list(late), MAX_NAMES)} was longer than the policy allows")
+    doubts = list(dict.fromkeys(each.reason for each in experiments if each.verdict is UNKNOWN))
+    code = exit_code_for(failed=bool(failures), evaluated=not doubts, interrupted=interrupted)
+    stop = ["interrupted; the report has what was measured until then"] if interrupted else []
+    return code, "; ".join([*failures, *stop]) or join_truncated(doubts, 2, "; ")
+
+
+def summary(run: model.Run, disruptions: int) -> Iterator[str]:
+    """Yield the lines on each outage with its cause, on the measured cells, and on what was not observed."""
+    remainder = run.experiments[-1]
+    length = wording.duration(wording.elapsed(remainder.started, remainder.finished))
+    yield from ("", f"Observed for {length}, and saw {wording.count(disruptions, 'disruption')}.")
+    for experiment in run.experiments:
+        failed = [target for target in experiment.targets if target.failed]
+        if experiment.name != REMAINDER:
+            ending = ":" if failed else ": no request failed"
+            yield f"  {wording.format_time(experiment.injected)}  {experiment.title}{ending}"
+        elif failed:
+            yield "  With no disruption near it:"
+        yield from (f"    {_outage_line(target)}" for target in failed)
+    if not any(target.failed for each in run.experiments for target in each.targets):
+        yield "No request failed."
+    cells = list(_cell_lines(run))
+    yield from ("", "Cells of the failure matrix:", *cells) if cells else ("", "No cell of the matrix was measured.")
+    gaps = [_unprobed_sentence(remainder.unprobed)] if remainder.unprobed else []
+    gaps += [check.message for check in remainder.checks if check.verdict is UNKNOWN]
+    gaps += [_gap_line(target) for target in remainder.targets if target.probe_gaps]
+    if gaps:
+        yield from ("", "Not observed:", *(f"  {gap}" for gap in gaps))
+    functional = {target.service for target in remainder.targets if target.functional}
+    if names := sorted({target.service for target in remainder.targets} - functional):
+        yield from ("", f"{join_truncated(names, MAX_NAMES)}: {REACHABILITY_NOTE}")
+
+
+def _unprobed_sentence(names: Sequence[str]) -> str:
+    return f"No request is sent to {join_truncated(names, MAX_NAMES)}. To observe a service, {HOW_TO_PROBE}."
+
+
+def _outage_line(target: Target) -> str:
+    name = target.name if target.service in target.name else f"{target.service} ({target.name})"
+    limit = f"; over the limit of {target.budget_s:g} s" if target.verdict is FAIL else ""
+    return f"{name.removeprefix('app ')}: out for {outage_text(target)}, {target.failed} requests failed{limit}"
+
+
+def _gap_line(target: Target) -> str:
+    seconds = sum(wording.elapsed(gap.start, gap.end) or 0.0 for gap in target.probe_gaps)
+    reasons = ", ".join(dict.fromkeys(gap.why for gap in target.probe_gaps))
+    return f"{target.name}: {seconds:.1f} s in {wording.count(len(target.probe_gaps), 'gap')} ({reasons})"
+
+
+def _cell_lines(run: model.Run) -> Iterator[str]:
+    for row in run.matrix.rows if run.matrix else ():
+        for cell in row.cells:
+            if measurement := worst_measurement(row, cell, run.experiments):
+                kept = "" if cell.measured else "; the estimate stays, because this may not be the worst case"
+                yield (
+                    f"  {row.name} {cell.scenario.label}: estimated {matrix.format_cell(cell.estimate)}, "
+                    f"measured {measurement.impact} ({measurement.target}){kept}"
+                )

@@ -1,0 +1,35 @@
+"""The command of `evenkeel prove --during` is never killed, its failure is never hidden, and its text is not stored."""
+
+from __future__ import annotations
+
+import signal
+
+import pytest
+
+from evenkeel.chaos.result import FAIL, PASS, Result
+from evenkeel.chaos.watch.period import collected_signals, run_command
+from evenkeel.cli.watch_runner import exit_status
+from evenkeel.report.origin import redacted_command
+
+
+@pytest.mark.parametrize(("interrupted", "code"), [(False, 1), (True, 2)])
+def test_a_failed_command_is_the_first_reason_for_the_exit_code(interrupted: bool, code: int) -> None:
+    result = Result(name="observation", verdict=FAIL, checks=[run_command("exit 7", [], print)])
+    status, reason = exit_status([result], interrupted=interrupted)
+    assert status == code
+    assert reason.startswith("the command failed with exit code 7")
+
+
+def test_after_ctrl_c_the_command_may_finish() -> None:
+    assert run_command("sleep 0.3", [signal.SIGINT], print).verdict is PASS
+
+
+def test_sigterm_is_passed_on_to_the_command() -> None:
+    with collected_signals() as signals:
+        check = run_command("kill -TERM $PPID; exec sleep 30", signals, print)
+    assert check.message == "the command was ended by signal 15"
+
+
+@pytest.mark.parametrize("arguments", [["--during", "deploy -p hunter2"], ["--during=deploy -p hunter2"]])
+def test_the_command_is_not_recorded(arguments: list[str]) -> None:
+    assert "hunter2" not in redacted_command(["evenkeel", "prove", *arguments])

@@ -1,0 +1,254 @@
+"""An observation attributes each outage to its cause, and shows a cell as `ok` only if it was really tested."""
+
+from __future__ import annotations
+
+import tracemalloc
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+import msgspec
+import pytest
+
+from evenkeel.base import profile
+from evenkeel.base.result.matrix import Basis, Cell, Dependency, Effect, Matrix, Row, Scenario, Strength
+from evenkeel.base.result.measurement import with_measurements
+from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.prober.outage import Interval, compute_outage
+from evenkeel.chaos.prober.sample import Outcome, Sample
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, timestamp
+from evenkeel.chaos.watch import results, series
+from evenkeel.chaos.watch.attribution import find_disruptions
+from evenkeel.chaos.watch.history import History, Seen
+from evenkeel.chaos.watch.series import Series
+from evenkeel.chaos.watch.subjects import Subject
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.model.impact.columns import SCENARIOS
+
+INTERVAL_S = 0.1
+TARGET = Target(
+    name="app shop/web",
+    url="http://shop.example",
+    kind="app",
+    application="Deployment shop/web",
+    service="shop/web",
+    interval_s=INTERVAL_S,
+    functional=True,
+)
+CELLS = [
+    Cell(scenario=scenario, effect=Effect.OK, allowed_s=2.0, fault=SCENARIOS[scenario].fault)
+    for scenario in (Scenario.POD, Scenario.NODE, Scenario.DRAIN, Scenario.ROLLOUT, Scenario.UPGRADE)
+]
+DATABASE = Dependency(service="shop/db", strength=Strength.HARD, evidence="")
+WEB = Row(name="shop/web", workloads=["Deployment shop/web"], cells=CELLS, depends_on=[DATABASE])
+DB = Row(name="shop/db", workloads=["Deployment shop/db"], cells=CELLS)
+
+
+def samples(seconds: float, outcome: Callable[[float], Outcome]) -> Iterator[Sample]:
+    for seq in range(round(seconds / INTERVAL_S)):
+        due = (seq + 0.5) * INTERVAL_S
+        yield Sample(seq, due, due, due + 0.001, outcome(due))
+
+
+def during(spans: Sequence[tuple[float, float]], outcome: Outcome = Outcome.REFUSED) -> Callable[[float], Outcome]:
+    return lambda at: outcome if any(start <= at < end for start, end in spans) else Outcome.OK
+
+
+class Story:
+    """A cluster with the pods web-1 and db-1 on node a, and web-2 on node b, and what then happens to it."""
+
+    def __init__(self) -> None:
+        self.history = History({"shop/web": {"app": "web"}, "shop/db": {"app": "db"}})
+        for name in "abc":
+            self.node(0, name)
+        for name, node in {"web-1": "a", "web-2": "b", "db-1": "a"}.items():
+            self.pod(0, name, node)
+
+    def node(self, at: float, name: str, *, ready: bool = True, **spec: Any) -> None:
+        status = {"conditions": [{"type": "Ready", "status": str(ready)}]}
+        node = msgspec.convert({"metadata": {"name": name}, "spec": spec, "status": status}, Node)
+        self.history.update_node(node, Seen(at, at))
+
+    def pod(self, at: float, name: str, node: str, state: str = "ready", revision: str = "r1") -> None:
+        app = name.partition("-")[0]
+        metadata = {
+            "name": name,
+            "namespace": "shop",
+            "uid": name,
+            "labels": {"app": app, "pod-template-hash": revision},
+            "ownerReferences": [{"name": f"{app}-{revision}", "controller": True}],
+            "deletionTimestamp": "now" if state in ("deleted", "evicted") else None,
+        }
+        conditions = [{"type": "Ready", "status": str(state != "unready")}]
+        conditions += [{"type": "DisruptionTarget", "status": "True"}] if state == "evicted" else []
+        pod = {"metadata": metadata, "spec": {"nodeName": node}, "status": {"conditions": conditions}}
+        self.history.update_pod(msgspec.convert(pod, Pod), Seen(at, at))
+
+    def replace(self, at: float, old: str, node: str, new: str, state: str = "evicted", revision: str = "r1") -> None:
+        """Take a pod away, and have another one Ready on node c 8 s later."""
+        self.pod(at, old, node, state)
+        self.pod(at + 0.1, new, "c", "unready", revision)
+        self.history.remove_pod(old, Seen(at + 1, at + 1))
+        self.pod(at + 8, new, "c", revision=revision)
+
+    def drain(self, at: float, node: str, old: str, new: str) -> None:
+        self.node(at, node, unschedulable=True)
+        self.replace(at + 0.1, old, node, new)
+
+    def observe(self, outcome: Callable[[float], Outcome], seconds: float = 200) -> list[Result]:
+        disruptions = find_disruptions(self.history.episodes, self.history.losses, detection_s=40)
+        measured = Series(TARGET, 0.0, [results.period_of(each) for each in disruptions])
+        for sample in samples(seconds, outcome):
+            measured.add(sample)
+        measured.finish(seconds)
+        observation = results.Observation(
+            period=Interval(0, seconds),
+            subjects=[Subject(WEB, TARGET, frozenset({DB.name}))],
+            series={TARGET.name: measured},
+            disruptions=disruptions,
+            rows={WEB.name: WEB, DB.name: DB},
+            profile=profile.load(),
+            timestamp=timestamp,
+        )
+        return results.experiments(observation)
+
+
+def outages(experiments: Sequence[Result]) -> list[tuple[str, int]]:
+    return [(each.title, round(t.longest_outage_s)) for each in experiments for t in each.targets if t.failed]
+
+
+def measured_cells(experiments: Sequence[Result]) -> dict[str, Effect]:
+    rows = with_measurements(Matrix(rows=[WEB, DB]), experiments).rows
+    return {f"{r.name} {c.scenario}": c.effect for r in rows for c in r.cells if c.basis is Basis.MEASURED}
+
+
+def test_drains_in_quick_succession_each_get_their_own_outage() -> None:
+    story = Story()
+    story.drain(10, "a", "web-1", "web-3")
+    story.drain(19, "b", "web-2", "web-4")
+    experiments = story.observe(during([(10, 18), (19.2, 23)]))
+    assert outages(experiments) == [("Drain of Node a", 8), ("Drain of Node b", 4)]
+    assert [each.verdict for each in experiments] == [FAIL, FAIL, PASS]
+    assert measured_cells(experiments) == {"shop/web drain": Effect.OUT, "shop/web upgrade": Effect.OUT}
+
+
+def test_an_outage_during_parallel_drains_names_both_nodes_and_counts_only_for_the_upgrade() -> None:
+    story = Story()
+    story.drain(10, "a", "web-1", "web-3")
+    story.drain(12, "b", "web-2", "web-4")
+    experiments = story.observe(during([(12, 18)]))
+    assert outages(experiments) == [("Drain of Node a and drain of Node b", 6)]
+    assert measured_cells(experiments) == {"shop/web upgrade": Effect.OUT}
+
+
+def test_a_node_that_karpenter_taints_and_deletes_is_a_replacement() -> None:
+    story = Story()
+    story.node(10, "a", taints=[{"key": "karpenter.sh/disrupted", "effect": "NoSchedule"}])
+    story.replace(11, "web-1", "a", "web-3")
+    story.history.remove_node("a", Seen(20, 20))
+    assert outages(story.observe(during([(11, 15)]))) == [("Replacement of Node a", 4)]
+
+
+def test_an_outage_belongs_to_a_node_whose_failure_is_noticed_later() -> None:
+    story = Story()
+    story.node(50, "a", ready=False)
+    story.pod(50.1, "web-1", "a", "unready")
+    experiments = story.observe(during([(10, 45)]))
+    assert outages(experiments) == [("Failure of Node a", 35)]
+    assert measured_cells(experiments) == {"shop/web node": Effect.OUT}
+
+
+def test_the_eviction_of_a_dependency_explains_an_outage_but_measures_no_cell_of_the_dependency() -> None:
+    story = Story()
+    story.replace(10, "db-1", "a", "db-2")
+    experiments = story.observe(during([(10, 18)]))
+    assert outages(experiments) == [("Eviction of Pod shop/db-1 on a", 8)]
+    assert measured_cells(experiments) == {"shop/web pod": Effect.OUT}
+
+
+def test_a_rollout_on_a_cordoned_node_is_not_taken_for_its_drain() -> None:
+    story = Story()
+    story.node(5, "a", unschedulable=True)
+    story.replace(10, "web-1", "a", "web-3", "deleted", "r2")
+    story.replace(20, "web-2", "b", "web-4", "deleted", "r2")
+    assert measured_cells(story.observe(during([]))) == {"shop/web rollout": Effect.OK}
+    assert outages(story.observe(during([(10, 14)]))) == [("Rollout of shop/web", 4)]
+
+
+def test_an_outage_far_from_every_disruption_is_not_attributed_but_still_fails() -> None:
+    story = Story()
+    story.drain(10, "a", "web-1", "web-3")
+    drain, remainder = story.observe(during([(100, 190)]))
+    assert (drain.verdict, remainder.verdict, remainder.name) == (PASS, FAIL, results.REMAINDER)
+
+
+def test_a_whole_drain_without_failures_is_ok_only_for_the_probed_service() -> None:
+    story = Story()
+    story.drain(10, "a", "web-1", "web-3")
+    story.replace(10, "db-1", "a", "db-2")
+    assert measured_cells(story.observe(during([]))) == {"shop/web drain": Effect.OK}
+
+
+UNTESTED: dict[str, Callable[[Story], None]] = {
+    "only a cordon": lambda story: story.node(10, "a", unschedulable=True),
+    "a drain of other pods": lambda story: story.drain(10, "a", "db-1", "db-2"),
+    "half a rollout": lambda story: story.replace(10, "web-1", "a", "web-3", "deleted", "r2"),
+    "a graceful deletion": lambda story: story.replace(10, "web-1", "a", "web-3", "deleted"),
+    "a drain that outlasts the observation": lambda story: story.drain(190, "a", "web-1", "web-3"),
+}
+
+
+@pytest.mark.parametrize("event", UNTESTED)
+def test_less_than_the_scenario_is_never_a_measured_ok(event: str) -> None:
+    story = Story()
+    UNTESTED[event](story)
+    assert measured_cells(story.observe(during([]))) == {}
+
+
+def test_a_gap_in_the_probes_is_neither_ok_nor_a_pass() -> None:
+    story = Story()
+    story.drain(10, "a", "web-1", "web-3")
+    experiments = story.observe(during([(10, 18)], Outcome.SKIPPED))
+    assert experiments[0].verdict is UNKNOWN
+    assert measured_cells(experiments) == {}
+
+
+def test_an_outage_that_has_not_ended_is_a_lower_bound_and_no_pass() -> None:
+    [remainder] = Story().observe(during([(199, 200)]))
+    assert (remainder.verdict, remainder.targets[0].cut_short) == (UNKNOWN, True)
+
+
+def test_a_drain_after_the_timeline_is_full_is_not_ok(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(series, "MAX_BUCKETS", 10)
+    story = Story()
+    story.drain(100, "a", "web-1", "web-3")
+    assert measured_cells(story.observe(during([(10, 11)]))) == {}
+
+
+def test_slices_give_the_same_outages_as_all_samples_at_once() -> None:
+    recorded = list(samples(1500, during([(9.5, 10.5), (19.9, 20.2), (100, 1300)])))
+    sliced = Series(TARGET, 0.0)
+    for first, second in zip(recorded[::2], recorded[1::2], strict=True):
+        sliced.add(second)
+        sliced.add(first)
+    sliced.finish(1500)
+    whole = compute_outage(recorded, INTERVAL_S)
+    assert sliced.requests == whole.requests
+    assert [(w.start, w.end, w.failed) for w in sliced.windows] == [(w.start, w.end, w.failed) for w in whole.windows]
+
+
+def test_memory_stops_growing_although_the_service_keeps_flapping(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(series, "MAX_BUCKETS", 500)
+    monkeypatch.setattr(series, "MAX_WINDOWS", 100)
+
+    def peak_bytes(seconds: float) -> int:
+        tracemalloc.start()
+        try:
+            measured = Series(TARGET, 0.0)
+            for sample in samples(seconds, lambda at: Outcome.RESET if at % 2 < 0.5 else Outcome.OK):
+                measured.add(sample)
+            return tracemalloc.get_traced_memory()[1]
+        finally:
+            tracemalloc.stop()
+
+    assert peak_bytes(3600) < 1.2 * peak_bytes(600)
