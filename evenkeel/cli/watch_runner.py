@@ -140,8 +140,9 @@ def _unprobed_sentence(names: Sequence[str]) -> str:
 
 def _outage_line(target: Target) -> str:
     name = target.name if target.service in target.name else f"{target.service} ({target.name})"
+    failed = wording.count(target.failed, "request")
     limit = f"; over the limit of {target.budget_s:g} s" if target.verdict is FAIL else ""
-    return f"{name.removeprefix('app ')}: out for {outage_text(target)}, {target.failed} requests failed{limit}"
+    return f"{name.removeprefix('app ')}: out for {outage_text(target)}, {failed} failed{limit}"
 
 
 def _gap_line(target: Target) -> str:

@@ -1,8 +1,9 @@
-"""`evenkeel prove --during` reports the outages that curl sees beside it, each with the node whose drain caused it."""
+"""`evenkeel prove --during` and `--watch` observe real drains and rollouts, with read access only."""
 
 from __future__ import annotations
 
 import os
+import signal
 import subprocess
 import sys
 import threading
@@ -12,6 +13,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+import yaml
 
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Basis, Effect, Scenario
@@ -19,6 +21,7 @@ from evenkeel.chaos.result import parse_timestamp
 from evenkeel.lab.lab import Lab
 from tests import programs
 from tests.lab.fragile_apps import FragileApp, deployed
+from tests.lab.waiting import wait
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="prove")]
 
@@ -75,7 +78,6 @@ def test_draining_every_worker_shows_the_outages_that_curl_sees_with_their_nodes
         with outages_seen_by_curl(app.app_url) as by_curl:
             command = [sys.executable, "-m", "evenkeel", "prove", *options]
             finished = subprocess.run(command, env=environment, capture_output=True, text=True)
-    print(finished.stdout, by_curl)  # noqa: T201
     assert "The command ended with exit code 0" in finished.stderr, finished.stderr
     run = model.decode((tmp_path / "run.json").read_bytes())
     observed = [
@@ -85,7 +87,6 @@ def test_draining_every_worker_shows_the_outages_that_curl_sees_with_their_nodes
         for window in target.outage_windows
         if window.duration_s > TOLERANCE_S
     ]
-    print([times for _, times in observed])  # noqa: T201
     hosts = (tmp_path / "hosts").read_text().splitlines()
     assert hosts
     assert [(experiment.name, experiment.target) for experiment, _ in observed] == [("node-drain", h) for h in hosts]
@@ -98,3 +99,55 @@ def test_draining_every_worker_shows_the_outages_that_curl_sees_with_their_nodes
     assert (drain.basis, drain.effect, drain.estimate.basis) == (Basis.MEASURED, Effect.OUT, Basis.ESTIMATED)
     assert {name for (name, _), cell in cells.items() if cell.basis is Basis.MEASURED} == {app.app}
     assert "reference/web" in run.experiments[-1].unprobed
+
+
+def kubectl(lab: Lab, line: str, *, check: bool = True) -> str:
+    command = [str(programs.kubernetes_binaries() / "kubectl"), f"--kubeconfig={lab.kubeconfig}", *line.split()]
+    return subprocess.run(command, capture_output=True, text=True, check=check).stdout
+
+
+@pytest.mark.parametrize("verbs", ["get,list,watch", "get,list"])
+def test_a_viewer_sees_a_rollout_after_a_new_token_and_an_api_restart_and_ctrl_c_writes_the_report(
+    lab: Lab, tmp_path: Path, verbs: str
+) -> None:
+    token, kubeconfig = tmp_path / "token", tmp_path / "kubeconfig"
+    config = yaml.safe_load(lab.kubeconfig.read_text())
+    config["users"][0]["user"] = {"tokenFile": str(token)}
+    kubeconfig.write_text(yaml.safe_dump(config))
+    with deployed(lab, FragileApp(replicas=2, grace_s=3)) as app:
+        namespace = app.app.partition("/")[0]
+
+        def log_in(account: str) -> None:
+            kubectl(lab, f"-n {namespace} create serviceaccount {account}")
+            token.write_text(kubectl(lab, f"-n {namespace} create token {account}"))
+
+        kubectl(lab, f"create clusterrole {namespace} --verb={verbs} --resource=*.*")
+        group = f"system:serviceaccounts:{namespace}"
+        kubectl(lab, f"create clusterrolebinding {namespace} --clusterrole={namespace} --group={group}")
+        log_in("first")
+        options = [f"--kubeconfig={kubeconfig}", f"--run-dir={tmp_path}", f"--app-url={app.app_url}", "--watch=1h"]
+        command = [sys.executable, "-m", "evenkeel", "prove", app.app, *options]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+            assert process.stderr is not None
+            try:
+                assert process.stderr.readline().startswith("Observing")
+                log_in("second")
+                kubectl(lab, f"-n {namespace} delete serviceaccount first")
+                for node in lab.nodes():
+                    if node.role == "control-plane":
+                        assert lab.kill(node.name, "kube-apiserver")
+                wait("the API is back", lambda: kubectl(lab, "get --raw /readyz", check=False) == "ok", 120)
+                kubectl(lab, f"-n {namespace} rollout restart deployment/web")
+                kubectl(lab, f"-n {namespace} rollout status deployment/web --timeout=180s")
+                time.sleep(15)
+            finally:
+                process.send_signal(signal.SIGINT)
+                output, _ = process.communicate(timeout=60)
+                kubectl(lab, f"delete clusterrole,clusterrolebinding {namespace}", check=False)
+    run = model.decode((tmp_path / "run.json").read_bytes())
+    assert (process.returncode, run.state) == (2, model.State.INTERRUPTED)
+    assert (tmp_path / "report.html").is_file()
+    assert "nodes could not be read" in output
+    [rollout] = [each for each in run.experiments if each.name == "rollout"]
+    assert rollout.target == app.app
+    assert all(target.requests for target in rollout.targets)

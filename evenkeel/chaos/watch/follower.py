@@ -8,6 +8,7 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from functools import partial
+from math import inf
 from typing import Generic, TypeVar
 
 import msgspec
@@ -25,7 +26,8 @@ WATCH_S = 30  # a watch whose connection has died silently is noticed after this
 LIST_TIMEOUT_S = 30.0
 RETRY_S = 1.0
 POLL_S = 2.0  # between two lists, for an account that may not watch
-POLL_PAUSES = 5  # in a large cluster, the pause is this many times as long as the list took
+POLL_PAUSES = 5  # in a large cluster, the pause is this many times as long as a list takes
+SLOW_LIST_S = 5.0  # the client retries while an API server restarts, so that shows only as a slow request
 FORBIDDEN = 403
 
 
@@ -52,7 +54,14 @@ class _Collection(Generic[T]):
     remove: Callable[[T, Seen], None]
     version: str = ""  # empty: it must be listed
     known_at: float = field(default_factory=time.monotonic)  # when the history was last known to be current
+    listing_since: float = inf
+    fastest_list_s: float = inf
     failure: str = ""
+
+    @property
+    def problem(self) -> str:
+        """Why the history may be out of date now; empty if it is not."""
+        return self.failure or ("slow response" if time.monotonic() - self.listing_since > SLOW_LIST_S else "")
 
 
 class Follower:
@@ -99,7 +108,7 @@ class Follower:
     @property
     def is_current(self) -> bool:
         """Whether the latest request for each part of the cluster has succeeded."""
-        return not any(each.failure for each in self._nodes) and not any(each.failure for each in self._pods)
+        return not any(each.problem for each in self._nodes) and not any(each.problem for each in self._pods)
 
     def stop(self) -> list[MeasurementGap]:
         """Stop changing the history, and return the periods in which a part of the cluster could not be read."""
@@ -119,13 +128,12 @@ class Follower:
         may_watch = True
         while not self._stopped.is_set():
             watching = may_watch and bool(collection.version)
-            began = time.monotonic()
             try:
                 if watching:
                     self._watch(collection)
                 else:
                     self._list(collection)
-                self._stopped.wait(0.05 if may_watch else max(POLL_S, POLL_PAUSES * (time.monotonic() - began)))
+                self._stopped.wait(0.05 if may_watch else max(POLL_S, POLL_PAUSES * collection.fastest_list_s))
             except Exception as error:  # a thread that died would look like a cluster in which nothing happens
                 status = error.status if isinstance(error, RestError) else 0
                 if watching and status == FORBIDDEN:
@@ -138,14 +146,16 @@ class Follower:
                 self._stopped.wait(RETRY_S)
 
     def _list(self, collection: _Collection[T]) -> None:
-        requested = time.monotonic()
+        requested = collection.listing_since = time.monotonic()
         kind = ObjectList[collection.kind]  # type: ignore[name-defined]
         listed = self._rest.get(collection.path, kind, timeout_s=LIST_TIMEOUT_S)
         with self.lock:
             if not self._stopped.is_set():
                 collection.replace(listed.items, Seen(collection.known_at, time.monotonic()))
                 self._close_gap(collection)
-                collection.version, collection.known_at = listed.metadata.resource_version, requested
+                collection.version = listed.metadata.resource_version
+                collection.known_at = max(requested, time.monotonic() - SLOW_LIST_S)
+                collection.fastest_list_s = min(collection.fastest_list_s, time.monotonic() - requested)
 
     def _watch(self, collection: _Collection[T]) -> None:
         query: dict[str, str | int] = {
@@ -168,7 +178,7 @@ class Follower:
         collection.known_at = time.monotonic()
 
     def _close_gap(self, collection: _Collection[T]) -> None:
-        if collection.failure:
-            reason = f"{collection.name} could not be read ({collection.failure})"
+        if problem := collection.problem:
+            reason = f"{collection.name} could not be read ({problem})"
             self._gaps.append(MeasurementGap(collection.known_at, time.monotonic(), reason))
-            collection.failure = ""
+        collection.failure, collection.listing_since = "", inf
