@@ -16,7 +16,7 @@ from evenkeel.kube.objects.pod import Pod
 from tests.audit.rehearsal.objects import workload
 from tests.programs import rehearsal_binaries
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.nightly(part="standalone")  # Karpenter takes minutes to build
 
 NODE_START_S = 3
 POD_START_S = 4
