@@ -1,4 +1,4 @@
-"""`evenkeel audit --drain`, `--node`, `--upgrade`, `--node`, `--zone` and `--spot`: what one disruption would do."""
+"""`evenkeel audit --drain`, `--upgrade`, `--node`, `--zone` and `--spot`: what one disruption would do."""
 
 from __future__ import annotations
 

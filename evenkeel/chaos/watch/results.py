@@ -24,7 +24,7 @@ from evenkeel.model.impact.columns import SCENARIOS
 MAX_EXPERIMENTS = 200  # the worst are kept
 SAMPLES_FILE = "observation.samples.jsonl"
 REMAINDER = "observation"
-"""The name of the experiment with the outages that no disruption explains, and with the checks of the whole run."""
+"""The name of the last experiment. It holds the outages without a known cause, and the checks of the whole run."""
 
 Group = tuple[Disruption, ...]
 

@@ -33,15 +33,9 @@ class Races:
 
     def __init__(self) -> None:
         self._causes: dict[Owner, list[Cause]] = {}
-        self._found: dict[tuple[Disruption, str], dict[str, Estimate]] = {}  # an upgrade repeats the drains
 
     def of(self, disruption: Disruption, target: str) -> dict[str, Estimate]:
         """Return a `possible` partial outage for each backend, by its key, of which a pod may stop too early."""
-        if (disruption, target) not in self._found:
-            self._found[disruption, target] = self._find(disruption, target)
-        return self._found[disruption, target]
-
-    def _find(self, disruption: Disruption, target: str) -> dict[str, Estimate]:
         estimates: dict[str, Estimate] = {}
         for pods in _deleted_together(disruption):
             by_backend = defaultdict(list)

@@ -9,6 +9,7 @@ from typing import Any, Self, TypeVar
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.kube.quantities import resolve_int_or_percent
 from evenkeel.model.scheduling.state import NodeInfo
+from evenkeel.model.simulation import cloud
 from evenkeel.model.simulation.engine import Process, Simulation
 from evenkeel.model.simulation.model import Cluster, Trigger
 from evenkeel.model.simulation.timeline import Deadline
@@ -100,6 +101,11 @@ class Provider:
     read_description: Callable[[Mapping[str, Any]], tuple[str, Mapping[str, Any]] | None] = lambda _: None
 
 
+def add_node(simulation: Simulation, like: NodeInfo) -> None:
+    """Add a Ready node like the given one, and let the unschedulable pods try it."""
+    simulation.retry_unschedulable(cloud.provision(simulation, like))
+
+
 def delete_node(simulation: Simulation, node: NodeInfo) -> None:
     """Delete a drained node. Its DaemonSet pods are left as they are, and stand for those of the new node."""
     simulation.state.remove_node(node)
@@ -132,7 +138,7 @@ class Group:
 
 
 def all_at_once(simulation: Simulation, processes: Sequence[Process]) -> Process:
-    """Run the processes side by side, until all have ended."""
+    """Run the processes concurrently, and wait for all of them."""
     group = Group(simulation)
     for process in processes:
         group.start(process)

@@ -7,10 +7,9 @@ from functools import partial
 from typing import Self
 
 from evenkeel.model.scheduling.state import NodeInfo
-from evenkeel.model.simulation import cloud
 from evenkeel.model.simulation.drain import empty
 from evenkeel.model.simulation.engine import Process, Simulation
-from evenkeel.model.simulation.upgrades.strategy import Group, Strategy, delete_node, uncordon
+from evenkeel.model.simulation.upgrades.strategy import Group, Strategy, add_node, delete_node, uncordon
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -75,4 +74,4 @@ class NewNodes:
 
     def _join(self, like: NodeInfo) -> None:
         self.ready += 1
-        self._simulation.retry_unschedulable(cloud.provision(self._simulation, like))
+        add_node(self._simulation, like)

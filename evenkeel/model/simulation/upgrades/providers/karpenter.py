@@ -23,7 +23,7 @@ from evenkeel.model.simulation.engine import Process, Simulation
 from evenkeel.model.simulation.model import Cluster, SimulatedPod
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline, Obstacle, ObstacleKind
 from evenkeel.model.simulation.timings import NODE_PROVISIONING_S
-from evenkeel.model.simulation.upgrades.strategy import Group, Pool, Provider, Strategy, delete_node, uncordon
+from evenkeel.model.simulation.upgrades.strategy import Group, Pool, Provider, Strategy, add_node, delete_node, uncordon
 
 DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
 DEFAULT_BUDGET = "10%"
@@ -96,7 +96,7 @@ class Drift(Strategy):
                 uncordon(simulation, node)
                 return
             yield simulation.sleep(start_s)
-            _join(simulation, node)
+            add_node(simulation, node)
         yield from _terminate(simulation, node, self.deadline)
 
     def _give_up(self, simulation: Simulation, node: NodeInfo, obstacles: Iterable[Obstacle]) -> None:
@@ -115,13 +115,9 @@ class Expiry(Strategy):
         for gap_s, node in _by_age(self.nodes):
             yield simulation.sleep(gap_s)
             simulation.state.set_cordoned(node, True)
-            simulation.after(start_s, partial(_join, simulation, node))
+            simulation.after(start_s, partial(add_node, simulation, node))
             drains.start(_terminate(simulation, node, self.deadline))
         yield lambda: not drains.running
-
-
-def _join(simulation: Simulation, like: NodeInfo) -> None:
-    simulation.retry_unschedulable(cloud.provision(simulation, like))
 
 
 def _by_age(nodes: Sequence[NodeInfo]) -> Iterator[tuple[float, NodeInfo]]:
