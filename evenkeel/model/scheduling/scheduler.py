@@ -132,6 +132,13 @@ def any_feasible_node(pod: PodInfo, state: ClusterState, random: Random) -> Node
     """Return a node that can take the pod, or None. It is the scheduler's choice only in a small pool."""
     if len(candidate_nodes(pod, state)) <= SMALL_POOL:
         return select_node(pod, state, random).node
+    return first_fit(pod, state, random)
+
+
+def first_fit(pod: PodInfo, state: ClusterState, random: Random) -> NodeInfo | None:
+    """Return the first node that can take the pod, or None. In a large pool, the search begins at a random node."""
+    if len(candidate_nodes(pod, state)) <= SMALL_POOL:
+        return next(feasible_nodes(pod, state), None)
     return next(filter(Filters(pod, state).accept, _search_order(pod, state, random)), None)
 
 

@@ -18,6 +18,7 @@ from evenkeel.kube.snapshot import saved
 from evenkeel.model.impact import matrix
 from evenkeel.model.impact.prediction.predict import predict
 from evenkeel.model.impact.prediction.targets import Request, RequestError
+from evenkeel.model.simulation.timings import NODE_PROVISIONING_S
 from evenkeel.model.simulation.upgrades.pools import read_descriptions
 from tests.model.impact.clusters import Manifest, snapshot
 from tests.model.simulation.builders import apart, app, budget, cell_of, cluster_object, nodes, pod_spec, state
@@ -273,8 +274,26 @@ def test_karpenter_deletes_a_pod_in_time_for_its_grace_period_whatever_its_budge
 
 
 def test_karpenter_is_not_certain_to_drain_the_nodes_that_it_has_chosen_for_evicted_pods() -> None:
-    objects = [*pool(KARPENTER, 2), node_pool({"nodes": "100%"}), *app("other", "a1 b1"), *PAIR]
+    objects = [*pool(KARPENTER, 2), node_pool({"nodes": "100%"}), *app("web", "a1 b1", pod_spec(sleep_s=5))]
     assert state(upgrade_cell(*objects)) == "out?"
+
+
+def test_karpenter_passes_over_a_node_whose_pods_need_one_that_is_still_starting() -> None:
+    objects = [*pool(KARPENTER, 2), node_pool({"nodes": "100%"}), *app("other", "a1 b1"), *PAIR]
+    assert state(upgrade_cell(*objects)) == "ok"
+
+
+def test_a_starting_node_may_be_too_small_to_make_another_wait() -> None:
+    apps = [*app("web", "a1 b1", apart() | pod_spec("2")), *app("other", "a1 b1", pod_spec("500m"))]
+    assert state(upgrade_cell(*pool(KARPENTER, 2), node_pool({"nodes": "100%"}), *apps)) == "out?"
+
+
+def test_karpenter_launches_no_node_for_a_pod_that_only_the_deadline_removes() -> None:
+    def seconds(**limit: int) -> float:
+        objects = [*pool(KARPENTER, 1), node_pool(terminationGracePeriod="1h"), *app("web", "a1"), budget(**limit)]
+        return upgrade_cell(*objects).seconds or 0
+
+    assert seconds(maxUnavailable=0) > NODE_PROVISIONING_S > seconds(minAvailable=1)
 
 
 def test_karpenter_may_launch_replacements_for_several_nodes_at_once() -> None:

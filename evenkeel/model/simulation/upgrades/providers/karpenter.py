@@ -19,15 +19,16 @@ from evenkeel.kube.objects.cluster import Taint
 from evenkeel.kube.objects.operations import KarpenterNodePool
 from evenkeel.kube.snapshot.views.control_plane import duration_s
 from evenkeel.model.scheduling import scheduler
-from evenkeel.model.scheduling.pods import Pod
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation import cloud, node_templates
 from evenkeel.model.simulation.drain import budget_refusal, empty
 from evenkeel.model.simulation.engine import Process, Simulation
+from evenkeel.model.simulation.event_loop import Condition
 from evenkeel.model.simulation.model import Cluster, SimulatedPod, Trigger, pods_on
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline, Obstacle, ObstacleKind
 from evenkeel.model.simulation.timings import NODE_PROVISIONING_S
-from evenkeel.model.simulation.upgrades.strategy import Group, Pool, Provider, Strategy, add_node, uncordon
+from evenkeel.model.simulation.upgrades.packing import Launch, pack
+from evenkeel.model.simulation.upgrades.strategy import Group, Pool, Provider, Strategy, add_node
 
 DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
 DISRUPTED_TAINT = Taint(key="karpenter.sh/disrupted", effect="NoSchedule")
@@ -39,6 +40,8 @@ NOMINATION_S = 20.0
 """For this long, Karpenter spares a node on which it expects evicted pods. Which nodes those are can't be relied on."""
 FIRST_EVICTION_S = 0.1
 """The time from the choice of a node until its drain. Further nodes may be chosen before any budget is used up."""
+PACKED_NODES = 4
+"""For how many earlier nodes room is kept when the next is chosen. More would be slow, and would only delay drains."""
 ORPHAN_COLLECTION_S = 60.0
 """The longest time from the deletion of a node until the pod garbage collector removes the pods left on it."""
 _AMOUNT = re.compile(r"[0-9]{1,9}%?")
@@ -70,11 +73,27 @@ class Replacement(Strategy):
                 simulation.after(ORPHAN_COLLECTION_S, partial(simulation.delete, pod, Trigger.NODE_RESTARTED))
 
 
+@dataclass
+class _Rotation:
+    """A drift under way: the old nodes that are `chosen` and not gone yet, and the new ones that are `starting`."""
+
+    start_s: float
+    chosen: list[NodeInfo] = field(default_factory=list)
+    starting: list[Launch] = field(default_factory=list)
+    spared_until: dict[NodeInfo, float] = field(default_factory=dict)
+
+    def progress(self) -> Condition:
+        """Return a condition that holds once an old node is gone or a new one is Ready."""
+        pending = len(self.chosen) + len(self.starting)
+        return lambda: len(self.chosen) + len(self.starting) < pending
+
+
 @dataclass(frozen=True, kw_only=True)
 class Drift(Replacement):
     """Karpenter chooses a node whose pods may all be evicted, or any if a deadline would end the drain.
 
-    It launches a replacement first only if the pods fit nowhere else. It does not wait for them to be Ready again.
+    It launches a replacement first only if the pods fit nowhere else, and passes over a node whose pods need one that
+    is still starting. It does not wait for evicted pods to be Ready again.
     """
 
     expires: bool
@@ -86,29 +105,24 @@ class Drift(Replacement):
         waiting = self.in_any_order(simulation)
         if self.is_optional:  # it may choose all of these in one step, before any budget is used up
             waiting = [node for node in waiting if not any(_refusals(simulation, node))]
-        start_s = self.start_time_s(simulation)
-        drains = Group(simulation)
-        spared_until: dict[NodeInfo, float] = {}
+        rotation = _Rotation(self.start_time_s(simulation))
         while waiting and self.parallel:
-            yield lambda: drains.running < self.parallel
-            due = (each for each in waiting if spared_until.get(each, 0) <= simulation.now)
+            yield lambda: len(rotation.chosen) < self.parallel
+            due = (each for each in waiting if rotation.spared_until.get(each, 0) <= simulation.now)
             node = next((each for each in due if not self._is_protected(simulation, each)), None)
-            if node is not None:
+            if node is None:
+                if not (yield simulation.next_change()):
+                    break
+            elif self._take(simulation, node, rotation):
                 waiting.remove(node)
-                simulation.state.set_cordoned(node, True)
-                destinations, homeless = _find_room(simulation, node)
-                drains.start(self._replace(simulation, node, homeless, start_s))
-                if not simulation.assume_worst():
-                    spared_s = NOMINATION_S + (start_s if homeless else 0)
-                    spared_until |= dict.fromkeys(destinations, simulation.now + spared_s)
-                    simulation.after(spared_s, simulation.notify)
-            elif not (yield simulation.next_change()):
-                break
-            elif not simulation.assume_worst():
+                continue
+            else:
+                yield rotation.progress()
+            if not simulation.assume_worst():
                 yield simulation.sleep(POLLING_PERIOD_S)
         for node in waiting:
             self._give_up(simulation, node, self._why_never_chosen(node), self._obstacles(simulation, node))
-        yield lambda: not drains.running
+        yield lambda: not rotation.chosen
 
     def other_occasions(self) -> Mapping[str, Strategy]:
         occasions: dict[str, Strategy] = {}
@@ -137,19 +151,40 @@ class Drift(Replacement):
         is_annotated = opts_out(node.node.metadata.annotations)
         return f"of the node's annotation {DO_NOT_DISRUPT}" if is_annotated else "a pod can't be evicted"
 
+    def _take(self, simulation: Simulation, node: NodeInfo, rotation: _Rotation) -> bool:
+        """Begin to replace the node or give up on it, and return True. Return False if earlier ones must go first."""
+        earlier = rotation.chosen[-PACKED_NODES:]
+        nodes = [*earlier, node] if simulation.assume_worst() else [node, *earlier]  # that decides among equal pods
+        moving = (pod for pod in simulation.evictable_pods(nodes) if _is_expected_to_move(simulation, pod))
+        packing = pack(simulation, node, moving, () if self.is_optional else rotation.starting)
+        homeless = packing.homeless
+        reason = self._why_no_replacement(simulation, node, homeless[0]) if homeless else ""
+        if packing.is_premature or (reason and earlier):
+            return False
+        if reason:
+            self._give_up(simulation, node, reason, [Obstacle(ObstacleKind.NO_NEW_NODE, homeless[0], detail=reason)])
+            return True
+        simulation.start(self._replace(simulation, node, homeless, rotation), operation=True)
+        if not simulation.assume_worst():
+            spared_s = NOMINATION_S + (rotation.start_s if homeless else 0)
+            rotation.spared_until |= dict.fromkeys(packing.destinations, simulation.now + spared_s)
+            simulation.after(spared_s, simulation.notify)
+        return True
+
     def _replace(
-        self, simulation: Simulation, node: NodeInfo, homeless: SimulatedPod | None, start_s: float
+        self, simulation: Simulation, node: NodeInfo, homeless: Sequence[SimulatedPod], rotation: _Rotation
     ) -> Process:
-        if homeless is not None:
-            if reason := self._why_no_replacement(simulation, node, homeless):
-                self._give_up(simulation, node, reason, [Obstacle(ObstacleKind.NO_NEW_NODE, homeless, detail=reason)])
-                uncordon(simulation, node)
-                return
-            yield simulation.sleep(start_s)
-            add_node(simulation, self.successors[node])
+        simulation.state.set_cordoned(node, True)
+        rotation.chosen.append(node)
+        if homeless:
+            rotation.starting.append(Launch(self.successors[node], homeless))
+            yield simulation.sleep(rotation.start_s)
+            add_node(simulation, rotation.starting.pop(0).like)
         elif simulation.assume_worst():
             yield simulation.sleep(FIRST_EVICTION_S)
         yield from self.terminate(simulation, node)
+        rotation.chosen.remove(node)
+        simulation.notify()
 
     def _why_no_replacement(self, simulation: Simulation, node: NodeInfo, pod: SimulatedPod) -> str:
         if not self.is_ready:
@@ -197,21 +232,11 @@ def _tolerates_disruption(pod: SimulatedPod) -> bool:
     return tolerates(pod.info.spec.tolerations, DISRUPTED_TAINT)
 
 
-def _find_room(simulation: Simulation, node: NodeInfo) -> tuple[list[NodeInfo], SimulatedPod | None]:
-    """Return the nodes on which pods of the cordoned node would fit, up to the first pod that would fit on none."""
-    state = simulation.state
-    destinations: list[NodeInfo] = []
-    pods = [pod for pod in simulation.evictable_pods([node]) if not simulation.is_deleted(pod)]
-    with state.transaction():
-        for pod in pods:
-            state.unbind(pod)
-        for pod in pods:
-            chosen = scheduler.any_feasible_node(pod.replacement_info, state, simulation.random)
-            if chosen is None:
-                return destinations, pod
-            destinations.append(chosen)
-            state.bind(Pod(pod.name, pod.replacement_info), chosen)
-    return destinations, None
+def _is_expected_to_move(simulation: Simulation, pod: SimulatedPod) -> bool:
+    """Karpenter keeps no room for a pod that only a deadline can remove."""
+    limits = (budget.object.spec for budget in simulation.status(pod).budgets)
+    is_pinned = any(each.max_unavailable in (0, "0%") or each.min_available == "100%" for each in limits)
+    return not (simulation.is_deleted(pod) or is_pinned or _annotation_refusal(simulation, None, pod))
 
 
 def _refusals(simulation: Simulation, node: NodeInfo) -> Iterator[Obstacle]:
