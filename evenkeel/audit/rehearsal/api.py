@@ -11,6 +11,7 @@ import urllib3
 from urllib3.exceptions import HTTPError
 
 from evenkeel.kube.objects.base import Object, ObjectList
+from evenkeel.kube.objects.pod import Pod
 
 T = TypeVar("T", bound=Object)
 Manifest = dict[str, Any]
@@ -99,6 +100,16 @@ class Api:
         """Apply a JSON merge patch to an object, or to a subresource such as `status`."""
         url = path(type(obj).__name__, obj.namespace, obj.name)
         self.request("PATCH", f"{url}/{subresource}" if subresource else url, changes)
+
+    def evict(self, pod: Pod, *, dry_run: bool = False) -> str:
+        """Request the pod's eviction. Return why it is refused, or an empty string if it is not or the pod is gone."""
+        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod.name}}
+        try:
+            self.request("POST", f"{path('Pod', *pod.key)}/eviction{'?dryRun=All' * dry_run}", eviction)
+        except ApiError as error:
+            if error.status != NOT_FOUND:
+                return f"eviction of {pod.name} from {pod.spec.node_name} refused: {error}"
+        return ""
 
     def list_manifests(self, kind: str) -> list[Manifest]:
         """Return all objects of a kind, with all their fields."""

@@ -12,13 +12,12 @@ from datetime import UTC, datetime, timedelta
 
 import msgspec
 
-from evenkeel.audit.rehearsal.api import NOT_FOUND, ApiError, Manifest, api_version, path
+from evenkeel.audit.rehearsal.api import Manifest, api_version, path
 from evenkeel.audit.rehearsal.control_plane import ControlPlane
 from evenkeel.audit.rehearsal.manifests import fields
 from evenkeel.audit.rehearsal.settling import wait_for
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.model.simulation.cloud import KARPENTER_NODE_POOL
 from evenkeel.model.simulation.upgrades.providers.karpenter import DO_NOT_DISRUPT, INITIALIZED_LABEL, opts_out
 
 NAME = "karpenter"
@@ -50,17 +49,22 @@ def install(plane: ControlPlane, crds: list[Manifest]) -> None:
     plane.api.create({"kind": NODE_CLASS["kind"], "metadata": {"name": NODE_CLASS["name"]}, "spec": {}})
 
 
-def start(plane: ControlPlane, node_start_s: float, instance_types: Sequence[Manifest] = ()) -> None:
+def start(
+    plane: ControlPlane,
+    node_start_s: float,
+    instance_types: Sequence[Manifest] = (),
+    settings: Mapping[str, str] | None = None,
+) -> None:
     """Start Karpenter, after `install` or a reset. Each node joins `node_start_s` seconds after it is launched.
 
-    Without `instance_types`, it has those of its KWOK provider.
+    Without `instance_types`, it has those of its KWOK provider. `settings` are its environment variables.
 
     Raises:
         RehearsalError: Karpenter can't be executed.
     """
     spec = {"nodeRegistrationDelay": f"{node_start_s:.0f}s"}
     plane.api.request("PATCH", path(NODE_CLASS["kind"], name=NODE_CLASS["name"]), {"spec": spec})
-    variables = {"KUBECONFIG": str(plane.kubeconfig)}
+    variables = {**(settings or {}), "KUBECONFIG": str(plane.kubeconfig)}
     if instance_types:
         file = plane.processes.directory / "instance-types.json"
         file.write_bytes(msgspec.json.encode(instance_types))
@@ -110,9 +114,9 @@ def drift(plane: ControlPlane, order: Sequence[str]) -> None:
         wait_for(plane.state, plane.check_programs, lambda: "" if all(map(holds, claims())) else what)
 
     wait_until_all(lambda claim: _HASH_ANNOTATION in claim["metadata"].get("annotations", {}), "Karpenter to start")
-    template = {"metadata": {"annotations": {"evenkeel.dev/drifted": "true"}}}
-    for pool in {claim["metadata"]["labels"][KARPENTER_NODE_POOL] for claim in claims()}:
-        plane.api.request("PATCH", path("NodePool", name=pool), {"spec": {"template": template}})
+    outdated = {"metadata": {"annotations": {_HASH_ANNOTATION: "of an earlier template"}}}
+    for claim in claims():
+        plane.api.request("PATCH", path("NodeClaim", name=claim["metadata"]["name"]), outdated)
     wait_until_all(_drift_condition, "Karpenter to notice the drift")
     now = datetime.now(UTC)
     with plane.processes.paused(NAME):
@@ -151,12 +155,7 @@ def refusal(plane: ControlPlane, pod: Pod) -> str:
     """Return why Karpenter can't evict the pod now, or an empty string if it can."""
     if opts_out(pod.annotations):
         return f"{pod.name} has the annotation {DO_NOT_DISRUPT}"
-    eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod.name}}
-    try:
-        plane.api.request("POST", f"{path('Pod', *pod.key)}/eviction?dryRun=All", eviction)
-    except ApiError as error:
-        return "" if error.status == NOT_FOUND else f"eviction of {pod.name} from {pod.spec.node_name} refused: {error}"
-    return ""
+    return plane.api.evict(pod, dry_run=True)
 
 
 def _drift_condition(claim: Manifest) -> Manifest:

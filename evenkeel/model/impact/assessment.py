@@ -259,6 +259,8 @@ def _earned(estimate: Estimate, owners: Iterable[Owner], timeline: Timeline, clu
             reason = Reason(ReasonCode.NOT_MODELLED, timeline.unknown_operators[owner])
         elif owner.unmodelled and (estimate is NO_IMPACT or _is_unschedulable(owner, timeline)):
             reason = _unmodelled(owner)
+        elif estimate is NO_IMPACT and owner in timeline.caveats:
+            reason = Reason(ReasonCode.NOT_MODELLED, timeline.caveats[owner])
         elif estimate is NO_IMPACT and owner in timeline.awaited:
             reason = cluster.unknown_admission
         elif estimate.effect is Effect.STUCK and _is_unschedulable(owner, timeline):

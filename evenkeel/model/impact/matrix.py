@@ -79,7 +79,7 @@ def estimate_matrix(snapshot: Snapshot, profile: Profile, preferred: str = "") -
 def _upgrade_assumptions(cluster: Cluster) -> Iterator[str]:
     strategies = pools.strategies(cluster)
     yield from pools.assumptions(strategies)
-    yield from (f"not simulated: {doubt}" for strategy in strategies for doubt in strategy.doubts)
+    yield from (f"not simulated: {caveat.text}" for strategy in strategies for caveat in strategy.caveats)
     yield from (f"ignored in the policy: {problem}" for problem in pools.unused_settings(cluster))
 
 

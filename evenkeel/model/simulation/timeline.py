@@ -122,6 +122,7 @@ class Timeline:
     surged: list[Owner] = field(default_factory=list)
     preemptors: dict[Owner, Owner] = field(default_factory=dict)  # by the owner of the victim
     unknown_operators: dict[Owner, str] = field(default_factory=dict)  # why their reaction is not known
+    caveats: dict[Owner, str] = field(default_factory=dict)  # why it may be worse for them than it shows
     scaled: dict[Owner, int] = field(default_factory=dict)  # the replicas that autoscalers have asked for
     added_nodes: list[str] = field(default_factory=list)
     nodes_left: dict[str, str] = field(default_factory=dict)  # why an upgrade never begins to drain each

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from evenkeel.base import profile
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.result.cause_codes import CauseCode
-from evenkeel.base.result.matrix import Cell, Scenario
+from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.base.result.prediction import Prediction
 from evenkeel.kube.objects.operations import KarpenterNodePool
 from evenkeel.kube.snapshot import saved
@@ -283,6 +283,18 @@ def test_karpenter_passes_over_a_node_whose_pods_need_one_that_is_still_starting
     assert state(upgrade_cell(*objects)) == "ok"
 
 
+def test_two_nodes_may_go_together_although_only_one_has_room_elsewhere_now() -> None:
+    apps = [*app("web", "a1 b1", pod_spec("3")), *app("other", "c1", pod_spec("500m"))]
+    assert state(upgrade_cell(*pool(KARPENTER, 3), node_pool({"nodes": "2"}), *apps)) == "out?"
+
+
+def test_a_consolidation_drains_its_nodes_together_where_a_drift_would_wait() -> None:
+    settings = node_pool({"nodes": "100%"})
+    settings["spec"]["disruption"]["consolidateAfter"] = "1m"
+    cell = upgrade_cell(*pool(KARPENTER, 2), settings, *app("other", "a1 b1"), *PAIR)
+    assert (state(cell), cell.worst_case_target) == ("out?", "Consolidation in NodePool main")
+
+
 def test_a_starting_node_may_be_too_small_to_make_another_wait() -> None:
     apps = [*app("web", "a1 b1", apart() | pod_spec("2")), *app("other", "a1 b1", pod_spec("500m"))]
     assert state(upgrade_cell(*pool(KARPENTER, 2), node_pool({"nodes": "100%"}), *apps)) == "out?"
@@ -316,6 +328,17 @@ def test_no_budget_protects_pods_that_tolerate_karpenters_taint() -> None:
 def test_a_pod_that_tolerates_the_cordon_rules_out_a_go_on_eks() -> None:
     web = app("web", "a1 b1", apart() | {"tolerations": [{"operator": "Exists"}]})
     assert "returns to its drained node" in prediction(*pool(EKS), *web, budget(maxUnavailable=1)).unknowns[0]
+    assert upgrade_cell(*pool(EKS), *web, budget(maxUnavailable=1)).effect is Effect.UNKNOWN
+    other = app("other", "a1 b1", {"tolerations": [{"operator": "Exists"}]})
+    assert state(upgrade_cell(*pool(EKS), *other, *PAIR, budget(maxUnavailable=1))) == "ok"
+
+
+def test_a_static_node_pool_makes_no_cell_ok_and_hides_no_outage() -> None:
+    static = node_pool()
+    static["spec"]["replicas"] = 4
+    cell = upgrade_cell(*pool(KARPENTER), static, *PAIR, budget(maxUnavailable=1))
+    assert (cell.effect, "is static" in cell.reason) == (Effect.UNKNOWN, True)
+    assert state(upgrade_cell(*pool(KARPENTER), static, *app("web", "a1"))) == "out"
 
 
 @pytest.mark.parametrize(("labels", "blocks"), [(AKS, True), (EKS, True), (GKE, False)])

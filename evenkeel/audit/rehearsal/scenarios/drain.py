@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from evenkeel.audit.rehearsal.api import NOT_FOUND, PARALLEL_REQUESTS, ApiError, path
+from evenkeel.audit.rehearsal.api import PARALLEL_REQUESTS
 from evenkeel.audit.rehearsal.control_plane import ControlPlane
 from evenkeel.audit.rehearsal.observer import Observer
 from evenkeel.audit.rehearsal.scenarios.targets import find, pods_on
@@ -70,12 +70,6 @@ def _evict(plane: ControlPlane, pods: Sequence[Pod]) -> list[Refusal]:
         current = plane.state.get(Pod, *pod.key)
         if current is None or current.metadata.uid != pod.metadata.uid:  # preempted meanwhile
             return None
-        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod.name}}
-        try:
-            plane.api.request("POST", f"{path('Pod', *pod.key)}/eviction", eviction)
-        except ApiError as error:
-            if error.status != NOT_FOUND:
-                return pod, f"eviction of {pod.name} from {pod.spec.node_name} refused: {error}"
-        return None
+        return (pod, why) if (why := plane.api.evict(pod)) else None
 
     return [refusal for refusal in map_in_threads(evict, pods, PARALLEL_REQUESTS) if refusal is not None]

@@ -82,7 +82,7 @@ def predict(
     summary = None
     if isinstance(disruption, Upgrade):
         summary = summarize(disruption, timelines, blockers, services, failing_services)
-        gaps += (doubt for strategy in disruption.strategies for doubt in strategy.doubts)
+        gaps += (caveat.text for caveat in disruption.caveats)
         gaps += unknowns.nodes_left_out(request.names, cluster)
         moves = [move for move in moves if move.ready_s is None]  # every pod moves
         assumptions = [

@@ -16,7 +16,7 @@ from evenkeel.model.simulation.simulate import Disruption, Perhaps, ScenarioMode
 from evenkeel.model.simulation.timeline import Deadline
 from evenkeel.model.simulation.timings import NODE_PROVISIONING_S
 from evenkeel.model.simulation.upgrades import pools
-from evenkeel.model.simulation.upgrades.strategy import Strategy, all_at_once
+from evenkeel.model.simulation.upgrades.strategy import Caveat, Strategy, all_at_once
 
 
 @dataclass(frozen=True)
@@ -36,7 +36,14 @@ class Upgrade:
         """The nodes of all pools."""
         return [node for strategy in self.strategies for node in strategy.nodes]
 
+    @property
+    def caveats(self) -> list[Caveat]:
+        """What is not modelled in any of the pools."""
+        return [caveat for strategy in self.strategies for caveat in strategy.caveats]
+
     def inject(self, simulation: Simulation) -> None:
+        for caveat in self.caveats if self.must_finish else ():
+            simulation.timeline.caveats |= dict.fromkeys(caveat.owners, caveat.text)
         if self.only:
             simulation.drains_owner = self.only.__contains__
         simulation.start(self._run(simulation), operation=True)

@@ -4,18 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, ClassVar, Self, TypeVar
+from typing import Any, ClassVar, NamedTuple, Self, TypeVar
 
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.kube.quantities import resolve_int_or_percent
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation import cloud
 from evenkeel.model.simulation.engine import Process, Simulation
-from evenkeel.model.simulation.model import Cluster, Trigger
+from evenkeel.model.simulation.model import Cluster, Owner, Trigger
 from evenkeel.model.simulation.timeline import Deadline
 from evenkeel.model.simulation.timings import FAST_NODE_PROVISIONING_S, NODE_PROVISIONING_S
 
 T = TypeVar("T")
+
+
+class Caveat(NamedTuple):
+    """Something in an upgrade that is not modelled. It rules out a go, and an `ok` for the services of `owners`."""
+
+    text: str
+    owners: frozenset[Owner] = frozenset()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -23,8 +30,7 @@ class Strategy:
     """How the `nodes` of one pool are replaced, of which `parallel` are drained at a time.
 
     `name` continues "replaced by". A `deadline` ends a drain that is blocked. `assumed` has a sentence for the settings
-    that were not given, and `doubts` one for each thing that may hold it up and is not modelled.
-    Without `node_start_s`, both a fast and a slow start of new nodes are tried.
+    that were not given. Without `node_start_s`, both a fast and a slow start of new nodes are tried.
     """
 
     pool: str
@@ -34,7 +40,7 @@ class Strategy:
     deadline: Deadline | None = None
     node_start_s: float | None = None
     assumed: tuple[str, ...] = ()
-    doubts: tuple[str, ...] = ()
+    caveats: tuple[Caveat, ...] = ()
     has_fixed_order: ClassVar[bool] = False
 
     def run(self, simulation: Simulation) -> Process:

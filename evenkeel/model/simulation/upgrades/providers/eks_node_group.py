@@ -14,7 +14,7 @@ from evenkeel.kube.node_matching import CORDON_TAINT, tolerates
 from evenkeel.model.simulation.model import Cluster, pods_on
 from evenkeel.model.simulation.registry import controller_for
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline
-from evenkeel.model.simulation.upgrades.strategy import Pool, Provider, Strategy
+from evenkeel.model.simulation.upgrades.strategy import Caveat, Pool, Provider, Strategy
 from evenkeel.model.simulation.upgrades.surge import Surge
 
 SOURCE = 'EKS documentation, "Understand each phase of node updates"'
@@ -42,16 +42,17 @@ def _strategy(pool: Pool, _: Cluster) -> Strategy:
         deadline=Deadline("EKS", DRAIN_TIMEOUT_S, AtDeadline.DELETE if is_forced else AtDeadline.GIVE_UP),
         node_start_s=settings.node_start_s,
         assumed=pool.assumed(SOURCE),
-        doubts=() if is_forced else _returning_pods(pool),
+        caveats=() if is_forced else _returning_pods(pool),
     )
 
 
-def _returning_pods(pool: Pool) -> tuple[str, ...]:
-    """Return a doubt about pods that may be scheduled on their cordoned node again, which fails the update."""
+def _returning_pods(pool: Pool) -> tuple[Caveat, ...]:
+    """Return a caveat about pods that may be scheduled on their cordoned node again, which fails the update."""
     pods = (pod for node in pool.nodes for pod in pods_on(node) if controller_for(pod.owner).evictable)
-    names = sorted({pod.owner.reference for pod in pods if tolerates(pod.info.spec.tolerations, CORDON_TAINT)})
-    doubt = f"{join_truncated(names)} tolerates a cordon, and EKS fails the update if a pod returns to its drained node"
-    return (doubt,) if names else ()
+    owners = frozenset(pod.owner for pod in pods if tolerates(pod.info.spec.tolerations, CORDON_TAINT))
+    names = join_truncated(sorted(owner.reference for owner in owners))
+    text = f"{names} tolerates a cordon, and EKS fails the update if a pod returns to its drained node"
+    return (Caveat(text, owners),) if owners else ()
 
 
 def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, Any]] | None:

@@ -28,7 +28,7 @@ from evenkeel.model.simulation.model import Cluster, SimulatedPod, Trigger, pods
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline, Obstacle, ObstacleKind
 from evenkeel.model.simulation.timings import NODE_PROVISIONING_S
 from evenkeel.model.simulation.upgrades.packing import Launch, pack
-from evenkeel.model.simulation.upgrades.strategy import Group, Pool, Provider, Strategy, add_node
+from evenkeel.model.simulation.upgrades.strategy import Caveat, Group, Pool, Provider, Strategy, add_node
 
 DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
 DISRUPTED_TAINT = Taint(key="karpenter.sh/disrupted", effect="NoSchedule")
@@ -81,6 +81,7 @@ class _Rotation:
     chosen: list[NodeInfo] = field(default_factory=list)
     starting: list[Launch] = field(default_factory=list)
     spared_until: dict[NodeInfo, float] = field(default_factory=dict)
+    unreplaced_at: float | None = None  # when the latest node was chosen, if it needed no replacement
 
     def progress(self) -> Condition:
         """Return a condition that holds once an old node is gone or a new one is Ready."""
@@ -135,7 +136,7 @@ class Drift(Replacement):
                 deadline=self.deadline,
                 node_start_s=self.node_start_s,
             )
-        if self.consolidated_at_once > self.parallel:
+        if self.consolidated_at_once > min(1, self.parallel):  # it drains its nodes together, however full they are
             occasions["Consolidation"] = replace(self, parallel=self.consolidated_at_once, is_optional=True)
         return occasions
 
@@ -177,10 +178,15 @@ class Drift(Replacement):
         simulation.state.set_cordoned(node, True)
         rotation.chosen.append(node)
         if homeless:
-            rotation.starting.append(Launch(self.successors[node], homeless))
-            yield simulation.sleep(rotation.start_s)
-            add_node(simulation, rotation.starting.pop(0).like)
+            launch = Launch(self.successors[node], homeless)
+            rotation.starting.append(launch)
+            # With a little less room, it would have been launched for the previous node, and both would go together.
+            is_ready, rotation.unreplaced_at = rotation.unreplaced_at == simulation.now, None
+            yield simulation.sleep(0 if is_ready else rotation.start_s)
+            rotation.starting.remove(launch)
+            add_node(simulation, launch.like)
         elif simulation.assume_worst():
+            rotation.unreplaced_at = simulation.now
             yield simulation.sleep(FIRST_EVICTION_S)
         yield from self.terminate(simulation, node)
         rotation.chosen.remove(node)
@@ -277,7 +283,6 @@ def strategy(pool: Pool, cluster: Cluster, distribution: Distribution) -> Strate
     # A change of the NodePool's period does not reach the nodes that exist.
     claimed = {duration_s(cluster.node_grace_periods.get(node.name, grace_period)) for node in pool.nodes}
     grace_s = min((each for each in claimed if each is not None), default=None)
-    doubts = [f"the nodes of NodePool {pool.name} differ in their terminationGracePeriod"] * (len(claimed) > 1)
     expire_after = unstructured.text(spec, "template.spec.expireAfter") or unstructured.text(
         spec, "disruption.expireAfter"
     )
@@ -296,7 +301,7 @@ def strategy(pool: Pool, cluster: Cluster, distribution: Distribution) -> Strate
         else Deadline(distribution.name, grace_s, AtDeadline.DELETE, includes_grace=True),
         successors={node: node_templates.successor(node, spec) for node in pool.nodes},
         is_ready=unstructured.condition(resource.status, "Ready").get("status") != "False",
-        doubts=(*doubts, *_doubts(pool, spec)),
+        caveats=tuple(_caveats(pool, spec, grace_periods=len(claimed))),
         expires=distribution.always_expires or expire_after != "Never",
         consolidated_at_once=_allowed(pool, budgets, "Underutilized") if consolidates else 0,
         node_start_s=pool.settings.node_start_s,
@@ -307,13 +312,17 @@ def strategy(pool: Pool, cluster: Cluster, distribution: Distribution) -> Strate
     )
 
 
-def _doubts(pool: Pool, spec: Mapping[str, Any]) -> Iterator[str]:
-    if keys := sorted({each.key for node in pool.nodes for each in node_templates.unmet(node, spec)}):
-        yield f"NodePool {pool.name} requires another {join_truncated(keys)} than its nodes have"
+def _caveats(pool: Pool, spec: Mapping[str, Any], grace_periods: int) -> Iterator[Caveat]:
+    name = f"NodePool {pool.name}"
+    everyone = frozenset(pod.owner for node in pool.nodes for pod in pods_on(node))
+    if grace_periods > 1:
+        yield Caveat(f"the nodes of {name} differ in their terminationGracePeriod")  # the shortest is simulated
     if len({INITIALIZED_LABEL in node.labels for node in pool.nodes}) > 1:
-        yield f"NodePool {pool.name} has a node without {INITIALIZED_LABEL}, which Karpenter does not disrupt"
+        yield Caveat(f"{name} has a node without {INITIALIZED_LABEL}, which Karpenter does not disrupt")
+    if keys := sorted({each.key for node in pool.nodes for each in node_templates.unmet(node, spec)}):
+        yield Caveat(f"{name} requires another {join_truncated(keys)} than its nodes have", everyone)
     if "replicas" in spec:
-        yield f"NodePool {pool.name} is static, and Karpenter replaces such nodes in another way"
+        yield Caveat(f"{name} is static, and Karpenter replaces such nodes in another way", everyone)
 
 
 def permanent_budgets(spec: Mapping[str, Any]) -> list[Mapping[str, Any]]:
