@@ -31,7 +31,7 @@ def record(arguments: argparse.Namespace) -> int:
     def record_seed(seed: int) -> bool:
         try:
             with ControlPlane(programs) as plane:
-                for so_far in recorder.record(plane, generator.generate(seed), arguments.orders):
+                for so_far in recorder.record(plane, generator.generate(seed), arguments.searches):
                     recording.save(so_far, arguments.directory / f"seed-{seed}{recording.SUFFIX}")
         except RehearsalError as error:
             progress(f"seed-{seed}: not recorded to the end: {error}")
@@ -68,7 +68,7 @@ def _parser() -> argparse.ArgumentParser:
         parsers[command].add_argument("directory", type=Path)
     parsers[record].add_argument("seeds", type=int, nargs="+")
     parsers[record].add_argument("--parallel", type=int, default=1, help="how many seeds are recorded side by side")
-    parsers[record].add_argument("--orders", type=int, default=14, help="how many more drifts of each seed are begun")
+    parsers[record].add_argument("--searches", type=int, default=40, help="how many runs look for further outages")
     parsers[compare].add_argument("--all", action="store_true", help="print every cell")
     return parser
 

@@ -51,6 +51,12 @@ class Pool:
     def consolidates(self) -> bool:
         return self.consolidation.get("consolidationPolicy") == "WhenEmptyOrUnderutilized"
 
+    @property
+    def consolidates_several(self) -> bool:
+        """Whether it consolidates, and no budget of one node applies to that."""
+        limits = (each["nodes"] for each in self.budgets if each.get("reasons") != ["Drifted"])
+        return self.consolidates and {"1", "10%"}.isdisjoint(limits)
+
     def manifest(self) -> Manifest:
         """Return the NodePool with a budget of 0, so that nothing is disrupted before the recording begins."""
         allowed = {

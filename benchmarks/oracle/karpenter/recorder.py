@@ -1,28 +1,18 @@
-"""Builds a generated cluster with the real Karpenter, disrupts its NodePools, and follows each service's pods.
-
-A cell is the worst case of all that Karpenter may do. So each cluster is reset and disrupted several times: by a whole
-drift, by an expiry and a consolidation if its NodePools allow them, and by the beginnings of drifts in other orders.
-"""
+"""Builds a generated cluster with the real Karpenter, disrupts its NodePools, and follows each service's pods."""
 
 from __future__ import annotations
 
 import os
 import time
-from collections import Counter, defaultdict
-from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Iterator
 from datetime import UTC, datetime
 from math import ceil
-from random import Random
 
 from benchmarks.oracle import objects
-from benchmarks.oracle.karpenter.generator import (
-    NAMESPACE,
-    NODE_START_S,
-    SLOW_START_ANNOTATION,
-    Cluster,
-)
+from benchmarks.oracle.karpenter.generator import DO_NOT_DISRUPT, NAMESPACE, SLOW_START_ANNOTATION, Cluster
 from benchmarks.oracle.karpenter.recording import Observation, Rotation, Rotations, Trigger
+from benchmarks.oracle.karpenter.trials import Nodes, Trial, trials
 from benchmarks.oracle.recorder import progress
 from benchmarks.oracle.recording import Outcome, Recording, Run
 from benchmarks.oracle.workload import WORKLOAD_LABEL, Manifest
@@ -34,24 +24,12 @@ from evenkeel.base.cpus import usable_cpus
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
+from evenkeel.model.impact.estimate import NEGLIGIBLE_OUTAGE_S
 from evenkeel.model.simulation.cloud import KARPENTER_NODE_POOL
 
-WHOLE_RUN_S = 1200.0
-REPEAT_S = 150.0  # enough for the first few nodes
 _POLL_S = 0.5
 _EXPIRES_IN_S = 10
 _SLOW_STAGES = kubelets.TIMED_STAGES.replace(kubelets.START_ANNOTATION, SLOW_START_ANNOTATION)
-
-
-@dataclass(frozen=True)
-class Trial:
-    """How a cluster is disrupted. `order` has the nodes of a drift."""
-
-    trigger: Trigger
-    node_start_s: int
-    order: Sequence[str] = ()
-    slow_pods: bool = True
-    limit_s: float = REPEAT_S
 
 
 class Follower:
@@ -65,6 +43,11 @@ class Follower:
         self.services: dict[str, Observation] = defaultdict(Observation)
         self._serving: dict[str, dict[str, Pod]] = defaultdict(dict)
         self._out_since: dict[str, float] = {}
+
+    @property
+    def down(self) -> set[str]:
+        """The services that are out now."""
+        return set(self._out_since)
 
     def record(self, pod: Pod, gone: bool, now: float) -> None:
         """Take note of a pod's state at the time `now`."""
@@ -81,7 +64,7 @@ class Follower:
 
     def finish(self, now: float) -> set[str]:
         """Count the outages that have not ended until `now`, and return their services."""
-        down = set(self._out_since)
+        down = self.down
         for service in down:
             self._end_outage(service, now)
         return down
@@ -92,10 +75,10 @@ class Follower:
             observation.out_s = max(observation.out_s, seconds)
 
 
-def record(plane: ControlPlane, cluster: Cluster, orders: int) -> Iterator[Rotations]:
+def record(plane: ControlPlane, cluster: Cluster, searches: int) -> Iterator[Rotations]:
     """Build the cluster on an unused control plane, and yield the recording after each disruption.
 
-    `orders` is the number of drifts that are begun after the whole one.
+    `searches` limits the disruptions of a few nodes, which look for further outages.
     """
     _build(plane, cluster)
     plane.checkpoint()
@@ -109,7 +92,9 @@ def record(plane: ControlPlane, cluster: Cluster, orders: int) -> Iterator[Rotat
         objects=[*objects.read(plane), *_karpenter_objects(plane, cluster)],
     )
     result = Rotations(cluster=recording, rotations=[])
-    for trial in _trials(cluster, [node.name for node in plane.state.list(Node)], pods, result, orders):
+    pools = _grouped((node.labels[KARPENTER_NODE_POOL], node.name) for node in plane.state.list(Node))
+    hosts = _grouped((_service_of(pod), pod.spec.node_name) for pod in pods)
+    for trial in trials(cluster, pools, hosts, result, searches):
         plane.reset()
         plane.restart_kubelets(_SLOW_STAGES if trial.slow_pods else kubelets.TIMED_STAGES)
         rotation, outcomes = _rotate(plane, cluster, trial)
@@ -121,53 +106,26 @@ def record(plane: ControlPlane, cluster: Cluster, orders: int) -> Iterator[Rotat
         yield result
 
 
-def _trials(cluster: Cluster, nodes: list[str], pods: Sequence[Pod], seen: Rotations, orders: int) -> Iterator[Trial]:
-    """Yield the trials. Each further drift begins with the nodes of services that were not out yet in `seen`."""
-    rng = Random(cluster.seed)
-    yield Trial(Trigger.DRIFT, cluster.node_start_s, rng.sample(nodes, len(nodes)), False, WHOLE_RUN_S)
-    if any(pool.expires for pool in cluster.pools):
-        yield Trial(Trigger.EXPIRY, cluster.node_start_s)
-    if any(pool.consolidates for pool in cluster.pools):
-        yield Trial(Trigger.CONSOLIDATION, cluster.node_start_s)
-    whole = seen.rotations[0]
-    blocked = whole.nodes_left if whole.finished else []
-    tries: Counter[frozenset[str]] = Counter()
-    for _ in range(orders):
-        out = {service for run in seen.cluster.runs for service in run.outcomes}
-        first: list[str] = []
-        for pool in cluster.pools:
-            names = (f"{NAMESPACE}/{app.name}" for app in cluster.apps if app.pool is pool and not app.is_protected)
-            spared = (_nodes_of(name, pods) for name in names if name not in out)
-            hosts = Counter(group for group in spared if group.isdisjoint(blocked))
-            groups = sorted(hosts, key=lambda each: (tries[each], -hosts[each]))
-            tries.update(groups[:1])
-            for group in groups:
-                first += rng.sample(sorted(group), len(group)) if group.isdisjoint(first) else ()
-        others = [node for node in rng.sample(nodes, len(nodes)) if node not in first]
-        yield Trial(Trigger.DRIFT, min(NODE_START_S), [*first, *others])
-
-
-def _nodes_of(service: str, pods: Sequence[Pod]) -> frozenset[str]:
-    return frozenset(pod.spec.node_name for pod in pods if _service_of(pod) == service)
+def _grouped(pairs: Iterable[tuple[str, str]]) -> dict[str, Nodes]:
+    groups: dict[str, Nodes] = defaultdict(frozenset)
+    for key, node in pairs:
+        groups[key] |= {node}
+    return groups
 
 
 def _rotate(plane: ControlPlane, cluster: Cluster, trial: Trial) -> tuple[Rotation, dict[str, Outcome]]:
-    old_nodes = {node.name for node in plane.state.list(Node)}
+    old_nodes = set(trial.order) or {node.name for node in plane.state.list(Node)}
     follower = Follower()
     with plane.state.lock:
         for pod in plane.state.list(Pod):
             follower.record(pod, False, time.monotonic())
         plane.state.pod_listener = lambda pod, gone: follower.record(pod, gone, time.monotonic())
-    karpenter.start(plane, trial.node_start_s)
-    if trial.trigger is Trigger.DRIFT:
-        karpenter.drift(plane, trial.order)
-    elif trial.trigger is Trigger.EXPIRY:
-        _expire(plane, {pool.name for pool in cluster.pools if pool.expires})
-    karpenter.set_budgets(plane, {pool.name: pool.budgets for pool in cluster.pools})
-    started, load, finished = time.monotonic(), 0.0, True
+    _begin(plane, cluster, trial)
+    started, load, finished = time.monotonic(), 0.0, not trial.is_partial
     for _ in karpenter.while_active(plane, cluster.longest_wait_s):
         load = max(load, os.getloadavg()[0] / usable_cpus())
-        if not _remaining(plane, old_nodes) and all(pod.ready for pod in plane.state.list(Pod)):
+        if not _remaining(plane, old_nodes) and (trial.is_partial or not follower.down):
+            time.sleep(2 * NEGLIGIBLE_OUTAGE_S)  # shows whether an outage that has just begun counts
             break
         if time.monotonic() - started > trial.limit_s:
             finished = False
@@ -190,6 +148,18 @@ def _rotate(plane: ControlPlane, cluster: Cluster, trial: Trial) -> tuple[Rotati
         services=dict(follower.services),
     )
     return rotation, outcomes
+
+
+def _begin(plane: ControlPlane, cluster: Cluster, trial: Trial) -> None:
+    if trial.is_partial:
+        for node in (each for each in plane.state.list(Node) if each.name not in trial.order):
+            plane.api.patch(node, {"metadata": {"annotations": {DO_NOT_DISRUPT: "true"}}})
+    karpenter.start(plane, trial.node_start_s, settings=trial.settings)
+    if trial.trigger is Trigger.DRIFT:
+        karpenter.drift(plane, trial.order)
+    elif trial.trigger is Trigger.EXPIRY:
+        _expire(plane, {pool.name for pool in cluster.pools if pool.expires})
+    karpenter.set_budgets(plane, {pool.name: pool.budgets for pool in cluster.pools})
 
 
 def _remaining(plane: ControlPlane, nodes: set[str]) -> set[str]:

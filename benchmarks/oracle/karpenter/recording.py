@@ -29,7 +29,7 @@ class Observation(msgspec.Struct, kw_only=True):
 class Rotation(msgspec.Struct, kw_only=True):
     """One disruption of the NodePools, from the recorded state. `services` is by NAMESPACE/NAME.
 
-    Unless it is `finished`, the cluster was still changing at the time limit. `load` is the machine's highest load
+    Unless it is `finished`, the cluster was still changing when the run ended. `load` is the machine's highest load
     average for each CPU: far above 1, the controllers were slow.
     """
 
