@@ -43,6 +43,15 @@ def matches_node_affinity(node: Node, spec: PodSpec) -> bool:
     return affinity is None or affinity.required is None or matches_node_selector(affinity.required, node)
 
 
+def required_label_keys(spec: PodSpec) -> set[str]:
+    """Return the keys of the labels that the pod's node selector or a term of its required node affinity needs."""
+    affinity = spec.affinity.node_affinity
+    terms = (affinity and affinity.required and affinity.required.node_selector_terms) or ()
+    requirements = (each for term in terms for each in term.match_expressions or ())
+    needed = {each.key for each in requirements if each.operator not in ("NotIn", "DoesNotExist")}
+    return needed.union(spec.node_selector or ())
+
+
 def matches_node_selector(selector: NodeSelector, node: Node) -> bool:
     """Return whether the node matches at least one term of a required node affinity."""
     return any(matches_term(term, node) for term in selector.node_selector_terms or ())

@@ -122,7 +122,7 @@ def _rotate(plane: ControlPlane, cluster: Cluster, trial: Trial) -> tuple[Rotati
         plane.state.pod_listener = lambda pod, gone: follower.record(pod, gone, time.monotonic())
     _begin(plane, cluster, trial)
     started, load, finished = time.monotonic(), 0.0, not trial.is_partial
-    for _ in karpenter.while_active(plane, cluster.longest_wait_s):
+    for _ in karpenter.while_active(plane, max(cluster.longest_wait_s, trial.node_start_s)):
         load = max(load, os.getloadavg()[0] / usable_cpus())
         if not _remaining(plane, old_nodes) and (trial.is_partial or not follower.down):
             time.sleep(2 * NEGLIGIBLE_OUTAGE_S)  # shows whether an outage that has just begun counts

@@ -5,6 +5,7 @@ Source: Karpenter documentation, "NodePools".
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -16,6 +17,10 @@ from evenkeel.kube.objects.cluster import Taint
 from evenkeel.kube.objects.pod import Requirement
 from evenkeel.kube.snapshot.redaction import is_redacted
 from evenkeel.model.scheduling.state import NodeInfo
+
+_SYSTEM_LABEL = re.compile(
+    r"([^/]*\.)?(kubernetes\.io|k8s\.(io|aws)|karpenter\.[^/]+|(amazonaws|azure|google)\.com|gke\.io)/"
+)
 
 
 def successor(node: NodeInfo, spec: Mapping[str, Any]) -> NodeInfo:
@@ -40,6 +45,18 @@ def unmet(node: NodeInfo, spec: Mapping[str, Any]) -> Iterator[Requirement]:
             requirement = Requirement(key=key, operator=operator, values=values)
             if not selectors.matches_requirement(requirement, node.labels):
                 yield requirement
+
+
+def labels_set_later(nodes: Sequence[NodeInfo], spec: Mapping[str, Any]) -> set[str]:
+    """Return the keys of the labels that a pool's nodes don't have from the pool, nor from Kubernetes or their cloud.
+
+    Without the `spec` of a NodePool, only those are found in which the nodes differ.
+    """
+    keys = {key for key in {key for node in nodes for key in node.labels} if not _SYSTEM_LABEL.match(key)}
+    if not spec:
+        return {key for key in keys if len({node.labels.get(key) for node in nodes}) > 1}
+    required = (unstructured.text(each, "key") for each in unstructured.mappings(spec, "template.spec.requirements"))
+    return keys.difference(unstructured.mapping(spec, "template.metadata.labels"), required)
 
 
 def _is_legible(texts: Iterable[str]) -> bool:

@@ -360,10 +360,25 @@ def test_a_deadline_includes_the_termination_of_the_pods(labels: Manifest, block
 )
 def test_pods_that_the_new_template_excludes_block_karpenter(template: Manifest) -> None:
     settings = node_pool()
+    settings["spec"]["template"]["metadata"] = {"labels": {"team": "old"}}
     objects = [*pool(KARPENTER | {"team": "old"}, 2), *app("web", "a1 b1", apart() | {"nodeSelector": {"team": "old"}})]
     assert prediction(*objects, settings).verdict == "pass"
     settings["spec"]["template"] = template
     assert [blocker.workload for blocker in prediction(*objects, settings).blockers] == ["Deployment shop/web"]
+
+
+@pytest.mark.parametrize("labels", [KARPENTER, EKS, GKE, AKS])
+def test_a_label_that_only_some_nodes_of_a_pool_have_may_be_lost(labels: Manifest) -> None:
+    web = [*app("web", "a1 b1", {"nodeSelector": {"disk": "ssd"}}), budget(maxUnavailable=1)]
+    labelled = nodes("a1 b1", labels=labels | {"disk": "ssd"})
+    assert state(upgrade_cell(*labelled, *web)) == "ok"
+    assert "the label disk" in upgrade_cell(*labelled, *nodes("c1", labels=labels), *web).reason
+
+
+@pytest.mark.parametrize(("key", "verdict"), [("disk", "unknown"), ("karpenter.k8s.aws/instance-family", "pass")])
+def test_a_label_that_the_node_pool_does_not_state_rules_out_a_go(key: str, verdict: str) -> None:
+    web = [*app("web", "a1 b1", {"nodeSelector": {key: "x"}}), budget(maxUnavailable=1)]
+    assert prediction(*pool(KARPENTER | {key: "x"}), node_pool(), *web).verdict == verdict
 
 
 def test_a_node_pool_that_is_not_ready_launches_no_replacement() -> None:

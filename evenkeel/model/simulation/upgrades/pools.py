@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Any
 
 import msgspec
@@ -11,12 +12,15 @@ import msgspec
 from evenkeel.base.extensions import collect
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.wording import join_truncated
+from evenkeel.kube.node_matching import required_label_keys
 from evenkeel.model.scheduling.state import NodeInfo
-from evenkeel.model.simulation.model import Cluster
+from evenkeel.model.simulation.model import Cluster, pods_on
+from evenkeel.model.simulation.node_templates import labels_set_later
+from evenkeel.model.simulation.registry import controller_for
 from evenkeel.model.simulation.timings import FAST_NODE_PROVISIONING_S, NODE_PROVISIONING_S
 from evenkeel.model.simulation.upgrades import providers
 from evenkeel.model.simulation.upgrades.providers import one_at_a_time
-from evenkeel.model.simulation.upgrades.strategy import Pool, Provider, Strategy
+from evenkeel.model.simulation.upgrades.strategy import Caveat, Pool, Provider, Strategy
 
 PROVIDERS: Sequence[Provider] = sorted(collect(providers, "PROVIDER"), key=lambda provider: provider.rank)
 
@@ -28,9 +32,26 @@ def strategies(cluster: Cluster) -> list[Strategy]:
         if node.node.ready:
             members[_pool_of(node)].append(node)
     return [
-        provider.strategy(Pool(name, tuple(nodes), cluster.node_pools.get(name, NodePool())), cluster)
+        _strategy(provider, Pool(name, tuple(nodes), cluster.node_pools.get(name, NodePool())), cluster)
         for (provider, name), nodes in members.items()
     ]
+
+
+def _strategy(provider: Provider, pool: Pool, cluster: Cluster) -> Strategy:
+    strategy = provider.strategy(pool, cluster)
+    if provider is one_at_a_time.PROVIDER:
+        return strategy
+    return replace(strategy, caveats=(*strategy.caveats, *_lost_labels(pool, cluster)))
+
+
+def _lost_labels(pool: Pool, cluster: Cluster) -> Iterator[Caveat]:
+    """Yield a caveat for each label that pods need, and that new nodes have only if someone sets it again."""
+    resource = cluster.karpenter_pools.get(pool.name)
+    for key in sorted(labels_set_later(pool.nodes, resource.spec if resource else {})):
+        pods = (pod for node in pool.nodes for pod in pods_on(node) if controller_for(pod.owner).evictable)
+        if owners := frozenset(pod.owner for pod in pods if key in required_label_keys(pod.info.spec)):
+            names = join_truncated(sorted(owner.reference for owner in owners))
+            yield Caveat(f"node pool {pool.name} may not give new nodes the label {key}, needed by {names}", owners)
 
 
 def _pool_of(node: NodeInfo) -> tuple[Provider, str]:

@@ -159,11 +159,12 @@ class Drift(Replacement):
         moving = (pod for pod in simulation.evictable_pods(nodes) if _is_expected_to_move(simulation, pod))
         packing = pack(simulation, node, moving, () if self.is_optional else rotation.starting)
         homeless = packing.homeless
-        reason = self._why_no_replacement(simulation, node, homeless[0]) if homeless else ""
-        if packing.is_premature or (reason and earlier):
+        reasons = ((pod, self._why_no_replacement(simulation, node, pod)) for pod in homeless)
+        obstacles = [Obstacle(ObstacleKind.NO_NEW_NODE, pod, detail=reason) for pod, reason in reasons if reason]
+        if packing.is_premature or (obstacles and earlier):
             return False
-        if reason:
-            self._give_up(simulation, node, reason, [Obstacle(ObstacleKind.NO_NEW_NODE, homeless[0], detail=reason)])
+        if obstacles:
+            self._give_up(simulation, node, obstacles[0].detail, obstacles)
             return True
         simulation.start(self._replace(simulation, node, homeless, rotation), operation=True)
         if not simulation.assume_worst():
