@@ -110,7 +110,8 @@ def _disruptions(cluster: Cluster) -> Iterator[Disruption]:
     for strategy in strategies:
         for occasion, other in strategy.other_occasions().items():
             upgrade = Upgrade((other,), f"{occasion} in NodePool {strategy.pool}", must_finish=False)
-            yield Perhaps(upgrade)
+            if other.has_fixed_order or other.parallel > strategy.parallel:  # else only the unlucky orders are worse
+                yield Perhaps(upgrade)
             yield from () if other.has_fixed_order else _unlucky_orders(cluster, upgrade)
 
 
