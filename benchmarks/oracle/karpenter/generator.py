@@ -53,7 +53,7 @@ class Pool:
 
     @property
     def consolidates_several(self) -> bool:
-        """Whether it consolidates, and no budget of one node applies to that."""
+        """Whether a consolidation may remove several of its nodes at once."""
         limits = (each["nodes"] for each in self.budgets if each.get("reasons") != ["Drifted"])
         return self.consolidates and {"1", "10%"}.isdisjoint(limits)
 

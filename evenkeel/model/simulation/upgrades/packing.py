@@ -67,7 +67,7 @@ def pack(
 
 
 def _add_expected_node(simulation: Simulation, launch: Launch) -> None:
-    """Karpenter launches the cheapest node for its pods. The smaller that is, the fewer candidates wait for it."""
+    """Add the starting node. In the worst case it has room only for its own pods, so that no other drain waits."""
     node = cloud.provision(simulation, launch.like)
     for resource, least in SMALLEST_NODE.items() if simulation.assume_worst() else ():
         needed = sum(pod.info.requests.get(resource, 0) for pod in launch.pods)

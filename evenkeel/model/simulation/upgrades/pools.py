@@ -14,9 +14,8 @@ from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.wording import join_truncated
 from evenkeel.kube.node_matching import required_label_keys
 from evenkeel.model.scheduling.state import NodeInfo
-from evenkeel.model.simulation.model import Cluster, pods_on
+from evenkeel.model.simulation.model import Cluster
 from evenkeel.model.simulation.node_templates import labels_set_later
-from evenkeel.model.simulation.registry import controller_for
 from evenkeel.model.simulation.timings import FAST_NODE_PROVISIONING_S, NODE_PROVISIONING_S
 from evenkeel.model.simulation.upgrades import providers
 from evenkeel.model.simulation.upgrades.providers import one_at_a_time
@@ -47,9 +46,9 @@ def _strategy(provider: Provider, pool: Pool, cluster: Cluster) -> Strategy:
 def _lost_labels(pool: Pool, cluster: Cluster) -> Iterator[Caveat]:
     """Yield a caveat for each label that pods need, and that new nodes have only if someone sets it again."""
     resource = cluster.karpenter_pools.get(pool.name)
+    needs = [(pod.owner, required_label_keys(pod.info.spec)) for pod in pool.evictable_pods]
     for key in sorted(labels_set_later(pool.nodes, resource.spec if resource else {})):
-        pods = (pod for node in pool.nodes for pod in pods_on(node) if controller_for(pod.owner).evictable)
-        if owners := frozenset(pod.owner for pod in pods if key in required_label_keys(pod.info.spec)):
+        if owners := frozenset(owner for owner, keys in needs if key in keys):
             names = join_truncated(sorted(owner.reference for owner in owners))
             yield Caveat(f"node pool {pool.name} may not give new nodes the label {key}, needed by {names}", owners)
 

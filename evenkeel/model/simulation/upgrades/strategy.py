@@ -11,7 +11,8 @@ from evenkeel.kube.quantities import resolve_int_or_percent
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation import cloud
 from evenkeel.model.simulation.engine import Process, Simulation
-from evenkeel.model.simulation.model import Cluster, Owner, Trigger
+from evenkeel.model.simulation.model import Cluster, Owner, SimulatedPod, Trigger, pods_on
+from evenkeel.model.simulation.registry import controller_for
 from evenkeel.model.simulation.timeline import Deadline
 from evenkeel.model.simulation.timings import FAST_NODE_PROVISIONING_S, NODE_PROVISIONING_S
 
@@ -75,6 +76,11 @@ class Pool:
     nodes: tuple[NodeInfo, ...]
     settings: NodePool
     defaults: list[str] = field(default_factory=list)
+
+    @property
+    def evictable_pods(self) -> list[SimulatedPod]:
+        """The pods that the drains of its nodes evict."""
+        return [pod for node in self.nodes for pod in pods_on(node) if controller_for(pod.owner).evictable]
 
     def setting(self, value: T | None, default: T, label: str) -> T:
         """Return `value`, or else the provider's default, which is then recorded under its `label`."""

@@ -11,8 +11,7 @@ from typing import Any
 from evenkeel.base.wording import join_truncated
 from evenkeel.kube import unstructured
 from evenkeel.kube.node_matching import CORDON_TAINT, tolerates
-from evenkeel.model.simulation.model import Cluster, pods_on
-from evenkeel.model.simulation.registry import controller_for
+from evenkeel.model.simulation.model import Cluster
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline
 from evenkeel.model.simulation.upgrades.strategy import Caveat, Pool, Provider, Strategy
 from evenkeel.model.simulation.upgrades.surge import Surge
@@ -47,9 +46,8 @@ def _strategy(pool: Pool, _: Cluster) -> Strategy:
 
 
 def _returning_pods(pool: Pool) -> tuple[Caveat, ...]:
-    """Return a caveat about pods that may be scheduled on their cordoned node again, which fails the update."""
-    pods = (pod for node in pool.nodes for pod in pods_on(node) if controller_for(pod.owner).evictable)
-    owners = frozenset(pod.owner for pod in pods if tolerates(pod.info.spec.tolerations, CORDON_TAINT))
+    """Return a caveat if pods tolerate a cordon. They may return to their drained node, and then the update fails."""
+    owners = frozenset(pod.owner for pod in pool.evictable_pods if tolerates(pod.info.spec.tolerations, CORDON_TAINT))
     names = join_truncated(sorted(owner.reference for owner in owners))
     text = f"{names} tolerates a cordon, and EKS fails the update if a pod returns to its drained node"
     return (Caveat(text, owners),) if owners else ()

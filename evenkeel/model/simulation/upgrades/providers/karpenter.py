@@ -155,7 +155,7 @@ class Drift(Replacement):
     def _take(self, simulation: Simulation, node: NodeInfo, rotation: _Rotation) -> bool:
         """Begin to replace the node or give up on it, and return True. Return False if earlier ones must go first."""
         earlier = rotation.chosen[-PACKED_NODES:]
-        nodes = [*earlier, node] if simulation.assume_worst() else [node, *earlier]  # that decides among equal pods
+        nodes = [*earlier, node] if simulation.assume_worst() else [node, *earlier]  # equal pods keep this order
         moving = (pod for pod in simulation.evictable_pods(nodes) if _is_expected_to_move(simulation, pod))
         packing = pack(simulation, node, moving, () if self.is_optional else rotation.starting)
         homeless = packing.homeless
@@ -181,8 +181,9 @@ class Drift(Replacement):
         if homeless:
             launch = Launch(self.successors[node], homeless)
             rotation.starting.append(launch)
-            # With a little less room, it would have been launched for the previous node, and both would go together.
-            is_ready, rotation.unreplaced_at = rotation.unreplaced_at == simulation.now, None
+            # In a slightly fuller pool, the previous node would have waited for this new one. Both then drain together.
+            is_ready = rotation.unreplaced_at == simulation.now
+            rotation.unreplaced_at = None
             yield simulation.sleep(0 if is_ready else rotation.start_s)
             rotation.starting.remove(launch)
             add_node(simulation, launch.like)
