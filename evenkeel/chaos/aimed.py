@@ -48,7 +48,8 @@ class PowerCutOf(NodePowerCut):
         self._node = node
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        # A plan that was made without the nodes takes each host for a worker, but this fault `spares_control_plane`.
+        # A plan that was made without the nodes takes each host for a worker, but this fault does not measure the
+        # control plane closely.
         if any(node.control_plane for node in context.nodes() if node.name == self._node):
             raise NoVictimError(f"{self._node} is a control-plane node; test it with --fault {ControlPlanePowerCut.id}")
         return _node_victim(context, self._node)

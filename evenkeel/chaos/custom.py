@@ -24,6 +24,7 @@ from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.fault_checks import AfterRollback
 from evenkeel.chaos.faults.nodes.eviction import cordon
+from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.interrupt import Interrupted
@@ -102,6 +103,9 @@ class Custom(Fault):
         self._journal: Mapping[str, Any] = {}
         self.disruption = Disruption(footprints=self._footprints, namespaces=self._namespaces)
         self.checks = (AfterRollback(self._check_journal),)
+        in_kube_system = any(arguments.get("ns") == SYSTEM_NAMESPACE for _, arguments in self.actions())
+        if in_kube_system or self.irreversible_actions():  # an action that is not recognized may hit anything
+            self.control_plane_targets = tuple(self.targets)
 
     def actions(self) -> Iterator[tuple[str, Mapping[str, Any]]]:
         """Yield the function name and the arguments of each action in the experiment's method."""

@@ -117,6 +117,11 @@ class ExperimentRun(msgspec.Struct):
         self.id = f"{self.experiment.name}-{start_time}-{secrets.token_hex(3)}"
 
     @property
+    def tests_control_plane(self) -> bool:
+        """Whether the control plane is the subject of the experiment."""
+        return self.experiment.target in self.fault.control_plane_targets
+
+    @property
     def samples_path(self) -> Path:
         """The file to which the prober writes its samples."""
         return self.settings.samples_directory() / f"{self.id}.samples"

@@ -80,9 +80,16 @@ def test_a_pod_fault_is_measured_from_inside_and_leaves_nothing(lab: Lab, comman
 
 def test_the_watchdog_rolls_a_killed_run_back_with_the_teams_rights(lab: Lab, command: list[str]) -> None:
     before = contents(lab)
+    # Three starts of kubectl in each poll would take CPU time from the API server while the baseline is measured.
+    context = ExperimentContext(lab, Rest.for_cluster(lab), parse("reference/web"))
+
+    def is_applied() -> bool:
+        assert run.poll() is None, "the run ended before it applied the bad revision"
+        return TAG_ANNOTATION in (context.deployment().spec.template.metadata.annotations or {})
+
     with subprocess.Popen([*command, "--fault", "rolling-update", "--target=bad"]) as run:
         try:
-            wait("the bad revision is applied", lambda: TAG_ANNOTATION in "".join(contents(lab)), 90)
+            wait("the bad revision is applied", is_applied, 90, every_s=0.5)
         finally:
             run.kill()
-    wait("everything is rolled back", lambda: contents(lab) == before, 90)
+    wait("everything is rolled back", lambda: contents(lab) == before, 90, every_s=1)

@@ -48,9 +48,8 @@ class Fault(ABC):
     targets: ClassVar[Mapping[str, str]]  # the values of --target with their meanings; the first is the default
     application_targets: Collection[str] = ()
     """The targets that test the application. A victim of these that has none of its Ready pods is refused."""
-
-    spares_control_plane: bool = False
-    """Whether the fault leaves the control plane alone. The API is then probed only lightly."""
+    control_plane_targets: Collection[str] = ()
+    """The targets that test the control plane. For all others, the API is probed only lightly."""
 
     requirements: Requirements = Requirements()
     disruption: Disruption = Disruption()

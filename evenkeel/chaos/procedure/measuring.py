@@ -58,7 +58,8 @@ def start(run: ExperimentRun) -> None:
         run.prober.start()
         access.refresh_credentials(context, run.prober)
         selector = context.workload().spec.selector
-        run.observer.start(selector, pollers(fault.observers, context), light=fault.spares_control_plane)
+        follows_leaders = run.tests_control_plane or by_type(fault.checks, SingleLeader)
+        run.observer.start(selector, pollers(fault.observers, context), light=not follows_leaders)
         clients.start(run, MAX_DURATION_S)
         if data := run.settings.data_url or write_url(fault.observers, context):
             rate = run.settings.data_rate if run.settings.data_url else DEFAULT_WRITE_RATE
@@ -107,7 +108,7 @@ def targets(run: ExperimentRun) -> list[Target]:
             interval_s=context.cluster.costly_probe_interval_s,  # each write costs every member of etcd a sync
         ),
     ]
-    if run.fault.spares_control_plane:
+    if not run.tests_control_plane:
         probed = [msgspec.structs.replace(target, interval_s=LIGHT_API_PROBE_INTERVAL_S) for target in probed]
     if namespace:  # thousands of ConfigMaps would use up the team's quota, and pod faults do not touch etcd
         probed = [target for target in probed if target.kind != "api-write"]

@@ -86,6 +86,7 @@ class SeveralAtOnce(Fault):
         ROLLING_TARGET: "every worker is rebooted, one after another, each when the cluster is healthy again",
     }
     application_targets = tuple(targets)
+    control_plane_targets = (PAIR_TARGET,)
     requirements = Requirements(
         capabilities={Capability.NODE_POWER},
         permissions=(*node_failures.CONTROL_PLANE_PERMISSIONS, Permission("list", "pods")),

@@ -61,6 +61,7 @@ class WholeClusterPowerCut(Fault):
     title = "cut the power of the whole cluster"
     targets = {"all": "every node at once, all on again after a moment"}
     application_targets = tuple(targets)
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_POWER}, permissions=(pod_dns.PERMISSION,))
     disruption = Disruption(
         footprints=node_failures.node_footprints,

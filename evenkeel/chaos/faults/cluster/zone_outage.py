@@ -34,6 +34,7 @@ class ZoneOutage(Fault):
         "follower": "of the other zones, the one that runs most pods of the application",
     }
     application_targets = tuple(targets)
+    control_plane_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_POWER}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )

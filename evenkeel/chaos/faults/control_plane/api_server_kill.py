@@ -29,6 +29,7 @@ class ApiServerKill(Fault):
         "any": "the API server with the fewest restarts",
         "leader": "the API server on the node of the leading controller manager",
     }
+    control_plane_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC}, permissions=(Permission("get", "pods", "", "kube-system"),)
     )

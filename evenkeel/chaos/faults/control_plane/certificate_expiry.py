@@ -65,6 +65,7 @@ class CertificateExpiry(Fault):
     id = "F-23"
     title = "let a certificate expire"
     targets = {"api-server": "the serving certificate of an API server"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
     disruption = Disruption(safeguards=(partial(elections.require_standby, component=API_SERVER),))
     timing = Timing(observe_s=(5, 30), verify_timeout_s=60.0)

@@ -63,6 +63,7 @@ class CertificateRenewal(Fault):
     id = "F-32"
     title = "renew the control plane's certificates"
     targets = {"all": "every control-plane node, one after the other"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
     disruption = Disruption(safeguards=(require_quorum_without_each_node,))
     timing = Timing(observe_s=(3, 30), healthy_within_s=300)

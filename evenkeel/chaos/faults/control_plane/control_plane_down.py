@@ -34,6 +34,7 @@ class ControlPlaneDown(Fault):
     id = "F-45"
     title = "stop every API server"
     targets = {"api-servers": "all API servers, at once"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_CONSOLE, Capability.NODE_EXEC})
     disruption = Disruption(
         total_loss="every API server stops: nothing can be changed, scheduled or repaired until they are back",

@@ -50,6 +50,7 @@ class ControlPlaneLoss(Fault):
     id = "F-31"
     title = "lose a control-plane node permanently"
     targets = {"follower": "the node of an etcd follower", "leader": "the node of etcd's leader"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_DISKS, Capability.NODE_POWER, Capability.NODE_EXEC},
         permissions=(elections.PERMISSION, Permission("delete", "nodes")),

@@ -22,6 +22,7 @@ class ControllerManagerKill(Fault):
     id = "F-12"
     title = "kill the leading controller-manager"
     targets = {"controller-manager": "kube-controller-manager", "scheduler": "kube-scheduler"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_EXEC}, permissions=(elections.PERMISSION,))
     disruption = Disruption(safeguards=(elections.require_standby,), soak_safe=True)
     observers = (Steps(elections.takeover_steps),)

@@ -24,6 +24,7 @@ class ControlPlanePowerCut(Fault):
     id = "F-10"
     title = "cut the power of a control-plane node"
     targets = {"leader": "the node of etcd's leader", "follower": "the node of an etcd follower"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_POWER}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )

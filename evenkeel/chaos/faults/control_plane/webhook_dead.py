@@ -67,6 +67,7 @@ class WebhookDead(Fault):
     id = "F-24"
     title = "kill the server of an admission webhook"
     targets = {"own": "Evenkeel's own webhook with failurePolicy Fail, for the pods of Evenkeel's namespace"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(permissions=helper_webhook.PERMISSIONS, setup=deploy_webhook)
     disruption = Disruption(stopped_probes={POD_CREATE_PROBE}, soak_safe=True)
     timing = Timing(observe_s=(8, 60))

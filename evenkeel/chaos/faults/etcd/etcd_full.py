@@ -53,6 +53,7 @@ class EtcdFull(Fault):
     id = "F-16"
     title = "fill etcd up to its quota"
     targets = {"follower": "through a follower", "leader": "through the leader"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = Disruption(
         safeguards=(members.require_quorum,),

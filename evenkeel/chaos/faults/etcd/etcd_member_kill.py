@@ -32,6 +32,7 @@ class EtcdMemberKill(Fault):
     id = "F-13"
     title = "kill a member of etcd"
     targets = {"leader": "the leader", "follower": "a follower"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
     disruption = Disruption(safeguards=(members.require_quorum,))
     observers = (Poll(members.leader_poller), Steps(election_steps), Steps(restarts.static_pod_steps))

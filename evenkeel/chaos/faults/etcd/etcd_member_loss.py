@@ -27,6 +27,7 @@ class EtcdMemberLoss(Fault):
     id = "F-14"
     title = "lose a member of etcd permanently"
     targets = {"follower": "a follower", "leader": "the leader"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = Disruption(safeguards=(members.require_quorum,))
     timing = Timing(observe_s=(5, 20), healthy_within_s=240)

@@ -43,6 +43,7 @@ class EtcdQuorumLoss(Fault):
     id = "F-15"
     title = "break etcd's quorum"
     targets = {"leader": "the leader, and as many followers as it takes", "followers": "followers only"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = Disruption(
         total_loss="etcd's quorum: nothing can be written, started, moved or repaired until the rollback",

@@ -53,6 +53,7 @@ class EtcdRestore(Fault):
     id = "F-33"
     title = "lose all of etcd's data"
     targets = {"all": "every member, after a snapshot"}
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = Disruption(
         total_loss="all of etcd's data: the whole cluster's state goes back to a snapshot",

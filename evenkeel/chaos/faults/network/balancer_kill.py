@@ -62,6 +62,7 @@ class BalancerKill(Fault):
         "machine": "the machine that holds the virtual IP: the standby must detect the failure",
         "process": "the proxy on that machine, without a restart: the machine must release the virtual IP",
     }
+    control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.LOAD_BALANCER})
     disruption = Disruption(safeguards=(require_standby,))
     timing = Timing(observe_s=(6, 60), healthy_within_s=60)

@@ -41,6 +41,7 @@ class Partition(Fault):
         "one-way": "the node of etcd's leader: its outbound packets arrive, and its inbound packets are dropped",
     }
     application_targets = ("worker",)
+    control_plane_targets = ("leader", "minority-master", "halves", "one-way")
     requirements = Requirements(
         capabilities={Capability.NODE_LINK, Capability.PARTITION}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )

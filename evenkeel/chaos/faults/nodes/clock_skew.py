@@ -61,6 +61,7 @@ class ClockSkew(Fault):
         "scheduler-ahead": "the leading scheduler, one hour ahead",
         "api-server": "the API server beside the leading controller-manager, ten minutes behind",
     }
+    control_plane_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.CLOCK, Capability.NODE_EXEC}, permissions=(elections.PERMISSION,)
     )

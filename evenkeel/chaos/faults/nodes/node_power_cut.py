@@ -23,7 +23,6 @@ class NodePowerCut(Fault):
     title = "cut the power of a worker"
     targets = node_failures.WORKER_TARGET
     application_targets = tuple(targets)
-    spares_control_plane = True
     requirements = Requirements(capabilities={Capability.NODE_POWER})
     disruption = node_failures.SOAK_SAFE_NODE_DISRUPTION
     timing = Timing(observe_s=(8, 460))

@@ -30,7 +30,6 @@ class PodKill(Fault):
         pod_deletion.GRACEFUL_DELETE_TARGET: "with its own grace period",
     }
     application_targets = tuple(targets)
-    spares_control_plane = True
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
     disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), soak_safe=True)
     observers: Sequence[FaultObserver] = (Steps(replacements.replacement_steps),)

@@ -152,7 +152,7 @@ def rollout_poller(context: ExperimentContext) -> Poller:
             )
         }
 
-    return Poller(POLLER_NAME, poll, 0.1)
+    return Poller(POLLER_NAME, poll)
 
 
 def rollout_states(observation: Observation) -> list[tuple[float, RolloutState]]:
