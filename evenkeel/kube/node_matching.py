@@ -45,9 +45,7 @@ def matches_node_affinity(node: Node, spec: PodSpec) -> bool:
 
 def required_label_keys(spec: PodSpec) -> set[str]:
     """Return the keys of the node labels that the pod asks for, in its node selector or required node affinity."""
-    affinity = spec.affinity.node_affinity
-    terms = (affinity and affinity.required and affinity.required.node_selector_terms) or ()
-    requirements = (each for term in terms for each in term.match_expressions or ())
+    requirements = (each for term in spec.affinity.required_node_terms for each in term.match_expressions or ())
     needed = {each.key for each in requirements if each.operator not in ("NotIn", "DoesNotExist")}
     return needed.union(spec.node_selector or ())
 

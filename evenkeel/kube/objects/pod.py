@@ -400,6 +400,12 @@ class Affinity(Model):
     pod_affinity: PodAffinity | None = None
     pod_anti_affinity: PodAffinity = default_instance(PodAffinity)
 
+    @property
+    def required_node_terms(self) -> list[NodeSelectorTerm]:
+        """The terms of the required node affinity, of which one must hold; none if there is no such affinity."""
+        required = self.node_affinity.required if self.node_affinity else None
+        return (required.node_selector_terms or []) if required else []
+
 
 class NamedEntry(Model):
     """A pod's `os`, or an entry of its `schedulingGates` or `resourceClaims`, of which only the name is read."""

@@ -227,8 +227,7 @@ def _only_node(spec: PodSpec) -> str:
     """Return the one node that the node selector or the required node affinity names, or an empty string."""
     if node := (spec.node_selector or {}).get(HOSTNAME_LABEL):
         return node
-    affinity = spec.affinity.node_affinity
-    terms = (affinity.required.node_selector_terms or []) if affinity and affinity.required else []
+    terms = spec.affinity.required_node_terms
     requirements = (terms[0].match_expressions or []) if len(terms) == 1 else []
     lists = (each.values or [] for each in requirements if each.key == HOSTNAME_LABEL and each.operator == "In")
     return next((names[0] for names in lists if len(names) == 1), "")

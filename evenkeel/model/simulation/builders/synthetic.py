@@ -107,14 +107,13 @@ def _pinned_zone(spec: PodSpec) -> str:
 
 def _pinned_labels(spec: PodSpec) -> dict[str, str]:
     """Return the node labels for which the node selector and all required affinity terms allow a single value."""
-    required = spec.affinity.node_affinity and spec.affinity.node_affinity.required
     by_term = [
         {
             (r.key, r.values[0])
             for r in term.match_expressions or ()
             if r.operator == "In" and r.values and len(r.values) == 1
         }
-        for term in (required and required.node_selector_terms) or ()
+        for term in spec.affinity.required_node_terms
     ]
     return dict(set.intersection(*by_term) if by_term else ()) | (spec.node_selector or {})
 
