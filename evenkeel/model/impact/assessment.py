@@ -92,7 +92,7 @@ def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, targ
         and owner not in timeline.blocked
         and (data := data_shared_in_surge(owner.workload))
     }
-    for owner in (*timeline.blocked, *timeline.unknown_operators, *shared_data):
+    for owner in (*timeline.blocked, *timeline.unknown_operators, *timeline.caveats, *shared_data):
         for backend in dict.fromkeys(backend for pod in owner.pods for backend in pod.backends):
             involved.setdefault(backend, {})[owner] = None
     impacts = {}

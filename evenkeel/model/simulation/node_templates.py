@@ -6,7 +6,7 @@ Source: Karpenter documentation, "NodePools".
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from msgspec.structs import replace
@@ -21,6 +21,8 @@ from evenkeel.model.scheduling.state import NodeInfo
 _SYSTEM_LABEL = re.compile(
     r"([^/]*\.)?(kubernetes\.io|k8s\.(io|aws)|karpenter\.[^/]+|(amazonaws|azure|google)\.com|gke\.io)/"
 )
+_VERSION_LABEL = re.compile(r"/.*(image|version)", re.IGNORECASE)  # such as eks.amazonaws.com/nodegroup-image
+_ADMINISTRATORS_PREFIXES = ("node-role.kubernetes.io/", "node-restriction.kubernetes.io/")  # denied to kubelets
 
 
 def successor(node: NodeInfo, spec: Mapping[str, Any]) -> NodeInfo:
@@ -47,16 +49,28 @@ def unmet(node: NodeInfo, spec: Mapping[str, Any]) -> Iterator[Requirement]:
                 yield requirement
 
 
-def labels_set_later(nodes: Sequence[NodeInfo], spec: Mapping[str, Any]) -> set[str]:
-    """Return the keys of the labels that a pool's nodes don't have from the pool, nor from Kubernetes or their cloud.
-
-    Without the `spec` of a NodePool, only those are found in which the nodes differ.
-    """
-    keys = {key for key in {key for node in nodes for key in node.labels} if not _SYSTEM_LABEL.match(key)}
-    if not spec:
-        return {key for key in keys if len({node.labels.get(key) for node in nodes}) > 1}
+def stated_labels(spec: Mapping[str, Any]) -> set[str]:
+    """Return the keys of the labels that the NodePool with this spec gives its nodes."""
     required = (unstructured.text(each, "key") for each in unstructured.mappings(spec, "template.spec.requirements"))
-    return keys.difference(unstructured.mapping(spec, "template.metadata.labels"), required)
+    return {*unstructured.mapping(spec, "template.metadata.labels"), *required}
+
+
+def may_lose_label(key: str, nodes: Sequence[NodeInfo], stated: Collection[str] | None) -> bool:
+    """Return whether the replacements of a pool's nodes may lack a label that some have, or have another value.
+
+    `stated` has the keys of the labels that the pool gives its nodes. If that is not known, a label counts as the
+    pool's if all nodes have it with one value, and a kubelet may set it.
+    """
+    if is_system_label(key):
+        return _VERSION_LABEL.search(key) is not None
+    if stated is not None:
+        return key not in stated
+    return key.startswith(_ADMINISTRATORS_PREFIXES) or len({node.labels.get(key) for node in nodes}) > 1
+
+
+def is_system_label(key: str) -> bool:
+    """Return whether Kubernetes or a cloud sets the node label with this key."""
+    return _SYSTEM_LABEL.match(key) is not None and not key.startswith(_ADMINISTRATORS_PREFIXES)
 
 
 def _is_legible(texts: Iterable[str]) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +21,7 @@ from evenkeel.model.impact.prediction.predict import predict
 from evenkeel.model.impact.prediction.targets import Request, RequestError
 from evenkeel.model.simulation.timings import NODE_PROVISIONING_S
 from evenkeel.model.simulation.upgrades.pools import read_descriptions
-from tests.model.impact.clusters import Manifest, snapshot
+from tests.model.impact.clusters import NOON, Manifest, snapshot
 from tests.model.simulation.builders import apart, app, budget, cell_of, cluster_object, nodes, pod_spec, state
 
 KARPENTER = {"karpenter.sh/nodepool": "main"}
@@ -189,11 +190,11 @@ def test_settings_for_a_pool_that_does_not_exist_are_an_error() -> None:
     [
         (
             {"nodegroup": {"nodegroupName": "main", "updateConfig": {"maxUnavailablePercentage": 33}}},
-            NodePool(strategy="surge", max_unavailable="33%"),
+            NodePool(strategy="surge", max_unavailable="33%", labels=()),
         ),
         (
             [{"name": "main", "selfLink": "https://x/nodePools/main", "upgradeSettings": {"maxUnavailable": 2}}],
-            NodePool(strategy="surge", max_surge=0, max_unavailable=2),
+            NodePool(strategy="surge", max_surge=0, max_unavailable=2, labels=()),
         ),
         (
             {
@@ -207,11 +208,11 @@ def test_settings_for_a_pool_that_does_not_exist_are_an_error() -> None:
                     },
                 },
             },
-            NodePool(strategy="blue-green", max_unavailable="25%", soak_s=10, pool_soak_s=600),
+            NodePool(strategy="blue-green", max_unavailable="25%", soak_s=10, pool_soak_s=600, labels=()),
         ),
         (
             {"name": "main", "vmSize": "x", "upgradeSettings": {"maxSurge": "33%", "drainTimeoutInMinutes": None}},
-            NodePool(max_surge="33%", soak_s=0),
+            NodePool(max_surge="33%", soak_s=0, labels=()),
         ),
     ],
 )
@@ -379,6 +380,92 @@ def test_a_label_that_only_some_nodes_of_a_pool_have_may_be_lost(labels: Manifes
 def test_a_label_that_the_node_pool_does_not_state_rules_out_a_go(key: str, verdict: str) -> None:
     web = [*app("web", "a1 b1", {"nodeSelector": {key: "x"}}), budget(maxUnavailable=1)]
     assert prediction(*pool(KARPENTER | {key: "x"}), node_pool(), *web).verdict == verdict
+
+
+def needing(key: str) -> list[Manifest]:
+    return [*app("web", "a1 b1", {"nodeSelector": {key: "x"}}), budget(maxUnavailable=1)]
+
+
+@pytest.mark.parametrize(
+    "key",
+    [
+        "eks.amazonaws.com/nodegroup-image",
+        "kubernetes.azure.com/node-image-version",
+        "feature.node.kubernetes.io/kernel-version.full",
+        "node-role.kubernetes.io/worker",
+    ],
+)
+def test_a_label_that_an_upgrade_changes_or_no_kubelet_may_set_rules_out_a_go(key: str) -> None:
+    result = prediction(*pool(EKS | {key: "x"}), *needing(key))
+    assert (result.verdict, [key in each for each in result.unknowns]) == ("unknown", [True])
+
+
+def test_a_label_of_all_nodes_is_assumed_to_be_the_pools() -> None:
+    result = prediction(*pool(EKS | {"disk": "x"}), *needing("disk"))
+    assert result.verdict == "pass"
+    assert "node pool main gives new nodes the label disk" in result.assumptions
+
+
+@pytest.mark.parametrize(("key", "verdict"), [("team", "pass"), ("disk", "unknown")])
+@pytest.mark.parametrize(
+    ("labels", "document"),
+    [
+        (EKS, {"nodegroup": {"nodegroupName": "main", "labels": {"team": "x"}}}),
+        (GKE, {"name": "main", "selfLink": "/nodePools/main", "config": {"labels": {"team": "x"}}}),
+        (AKS, {"name": "main", "vmSize": "x", "nodeLabels": {"team": "x"}}),
+    ],
+)
+def test_the_description_of_a_pool_shows_which_labels_were_set_by_hand(
+    labels: Manifest, document: Manifest, key: str, verdict: str
+) -> None:
+    stated = read_descriptions(document)["main"].labels
+    result = prediction(*pool(labels | {"team": "x", "disk": "x"}), *needing(key), labels=stated)
+    assert result.verdict == verdict
+    assert not any("gives new nodes" in each for each in result.assumptions)
+
+
+@pytest.mark.parametrize(
+    ("windows", "verdict"),
+    [
+        ([("0 9 * * mon-fri", "8h")], "pass"),
+        ([("0 18 * * fri", "63h")], "pass"),
+        ([("@daily", "23h30m")], "pass"),
+        ([("@daily", "24h")], "unknown"),
+        ([("* * * * *", "1m")], "unknown"),
+        ([("0 8 * * *", "12h"), ("0 20 * * *", "12h")], "unknown"),
+        ([("every night", "8h")], "unknown"),
+        ([("@daily", "99999999999999h")], "unknown"),
+    ],
+)
+def test_scheduled_budgets_of_zero_must_leave_a_pause(windows: list[tuple[str, str]], verdict: str) -> None:
+    freezes = ({"nodes": "0", "schedule": schedule, "duration": duration} for schedule, duration in windows)
+    assert prediction(*pool(KARPENTER), node_pool({"nodes": "1"}, *freezes)).verdict == verdict
+
+
+@pytest.mark.parametrize(("cpu", "verdict"), [("8", "fail"), ("12", "pass")])
+def test_the_nodes_of_a_pool_count_against_its_limits_without_a_status(cpu: str, verdict: str) -> None:
+    web = [*app("web", "a1 b1", pod_spec("3")), budget(maxUnavailable=1)]
+    assert prediction(*pool(KARPENTER, 2), node_pool(limits={"cpu": cpu}), *web).verdict == verdict
+
+
+@pytest.mark.parametrize("request_", [Request(Scenario.UPGRADE, ["all"]), Request(Scenario.DRAIN, ["a1"])])
+@pytest.mark.parametrize(
+    ("overdue_s", "finalizers", "verdict"), [(-10, [], "pass"), (600, [], "unknown"), (0, ["a.io/b"], "unknown")]
+)
+def test_a_pod_that_is_stuck_in_terminating_rules_out_a_go(
+    request_: Request, overdue_s: int, finalizers: list[str], verdict: str
+) -> None:
+    pod = app("old", "a1")[-1]
+    deleted = (NOON - timedelta(seconds=overdue_s)).strftime("%Y-%m-%dT%H:%M:%SZ")
+    pod["metadata"] |= {"deletionTimestamp": deleted, "finalizers": finalizers}
+    assert predict(snapshot(*pool(EKS), pod), policy({}), request_).verdict == verdict
+
+
+@pytest.mark.parametrize(("kind", "expected"), [("LoadBalancer", Effect.UNKNOWN), ("ClusterIP", Effect.OK)])
+def test_requests_from_a_load_balancer_to_a_daemonset_are_not_known_to_survive(kind: str, expected: Effect) -> None:
+    web = app("web", "a1 b1", kind="DaemonSet", exposed={"type": kind})
+    del web[0]["spec"]["replicas"]
+    assert upgrade_cell(*pool(GKE, 2), *web).effect is expected
 
 
 def test_a_node_pool_that_is_not_ready_launches_no_replacement() -> None:

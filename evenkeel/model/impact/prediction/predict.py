@@ -75,6 +75,8 @@ def predict(
         gaps += unknowns.hidden_control_plane(scenario, nodes, cluster)
     gaps += unknowns.unmodelled_workloads(timeline, pods)
     gaps += _unreachable_now(rows, pods)
+    if evicts:
+        gaps += unknowns.stuck_pods(names, snapshot)
 
     assumptions = list(matrix.assumptions(cluster, snapshot, nodes_fail=not evicts))
     destinations_known = not (snapshot.unread_namespaces or cluster.unknown_nodes)

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.wording import join_truncated
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.control_plane import ETCD
 from evenkeel.model.impact.prediction.targets import ALL_POOLS
@@ -15,6 +16,8 @@ from evenkeel.model.simulation.model import Cluster, SimulatedPod
 from evenkeel.model.simulation.registry import controller_for
 from evenkeel.model.simulation.timeline import Timeline
 from evenkeel.model.simulation.upgrades import pools
+
+MAX_OVERDUE_S = 60.0  # after the end of its grace period, a pod counts as stuck
 
 
 def unread_objects(scenario: Scenario, cluster: Cluster, snapshot: Snapshot) -> Iterator[str]:
@@ -61,3 +64,17 @@ def nodes_left_out(upgraded: Collection[str], cluster: Cluster) -> Iterator[str]
     for pool, names in pools.unready_nodes(cluster).items():
         if pool in upgraded or ALL_POOLS in upgraded:
             yield f"node pool {pool} has nodes that are not Ready, and may hold up the upgrade: {join_truncated(names)}"
+
+
+def stuck_pods(nodes: Collection[str], snapshot: Snapshot) -> Iterator[str]:
+    """Yield a sentence if pods on the nodes are terminating and may never end. A drain waits for them."""
+    names = [
+        "/".join(pod.key)
+        for pod in snapshot.list_objects(Pod)
+        if (overdue_s := snapshot.age_s(pod.metadata.deletion_timestamp)) is not None
+        and (pod.metadata.finalizers or overdue_s > MAX_OVERDUE_S)
+        and pod.spec.node_name in nodes
+        and not (pod.controller and pod.controller.kind in ("DaemonSet", "Node"))
+    ]
+    if names:
+        yield f"a drain waits for pods that may be stuck in Terminating: {join_truncated(sorted(names))}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 
@@ -33,7 +33,7 @@ from evenkeel.model.simulation.builders.dependencies import link_backends
 from evenkeel.model.simulation.builders.loads import attach_loads
 from evenkeel.model.simulation.builders.pods import PodFactory, live_owners
 from evenkeel.model.simulation.builders.reading import list_if_readable, why_unreadable
-from evenkeel.model.simulation.cloud import KARPENTER_CAPACITY_TYPE
+from evenkeel.model.simulation.cloud import KARPENTER_CAPACITY_TYPE, KARPENTER_NODE_POOL
 from evenkeel.model.simulation.model import AdmissionWebhook, Autoscaler, Backend, Cluster, Owner, SimulatedPod
 from evenkeel.model.simulation.node_groups import STATUS_CONFIG_MAP, parse_status
 from evenkeel.model.simulation.quotas import REPLICA_SET_COUNT, Quota
@@ -135,7 +135,7 @@ def _assemble(snapshot: Snapshot, profile: Profile, state: ClusterState, owners:
         quotas=_quotas(snapshot, pods),
         webhooks=list(_webhooks(snapshot, profile, backends)),
         control_plane=components,
-        autoscaler=_autoscaler(snapshot, backends),
+        autoscaler=_autoscaler(snapshot, state, backends),
         node_pools=profile.node_pools,
         karpenter_pools={pool.name: pool for pool in list_if_readable(snapshot, KarpenterNodePool)},
         node_grace_periods={
@@ -241,7 +241,7 @@ def _control_plane(snapshot: Snapshot, profile: Profile) -> dict[str, list[str]]
     return {}
 
 
-def _autoscaler(snapshot: Snapshot, backends: Sequence[Backend]) -> Autoscaler | None:
+def _autoscaler(snapshot: Snapshot, state: ClusterState, backends: Sequence[Backend]) -> Autoscaler | None:
     if not snapshot.live or snapshot.namespace:
         return None
 
@@ -250,9 +250,8 @@ def _autoscaler(snapshot: Snapshot, backends: Sequence[Backend]) -> Autoscaler |
 
     if pools := list_if_readable(snapshot, KarpenterNodePool):
         on_demand = frozenset(pool.name for pool in pools if _allows_on_demand(pool))
-        return Autoscaler(
-            "Karpenter", backend_named("karpenter"), {pool.name: _headroom(pool) for pool in pools}, on_demand
-        )
+        headroom = {pool.name: _headroom(pool, state) for pool in pools}
+        return Autoscaler("Karpenter", backend_named("karpenter"), headroom, on_demand)
     backend = backend_named("cluster-autoscaler")
     status = next((item for item in list_if_readable(snapshot, ConfigMap) if item.key == STATUS_CONFIG_MAP), None)
     if status is not None:
@@ -260,10 +259,15 @@ def _autoscaler(snapshot: Snapshot, backends: Sequence[Backend]) -> Autoscaler |
     return None if backend is None else Autoscaler("Cluster Autoscaler", backend)
 
 
-def _headroom(pool: KarpenterNodePool) -> ResourceList:
-    used = parse_resources(unstructured.quantities(pool.status, "resources"))
+def _headroom(pool: KarpenterNodePool, state: ClusterState) -> ResourceList:
+    """Return what is left of the NodePool's limits. Where its status does not say what is used, its nodes do."""
+    used: Counter[str] = Counter()
+    for node in state.nodes.values():
+        if node.labels.get(KARPENTER_NODE_POOL) == pool.name:
+            used.update({"nodes": 1} | node.allocatable)
+    reported = parse_resources(unstructured.quantities(pool.status, "resources"))
     limits = parse_resources(unstructured.quantities(pool.spec, "limits"))
-    return {resource: limit - used.get(resource, 0) for resource, limit in limits.items()}
+    return {resource: limit - reported.get(resource, used[resource]) for resource, limit in limits.items()}
 
 
 def _allows_on_demand(pool: KarpenterNodePool) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -14,8 +14,8 @@ from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.wording import join_truncated
 from evenkeel.kube.node_matching import required_label_keys
 from evenkeel.model.scheduling.state import NodeInfo
-from evenkeel.model.simulation.model import Cluster
-from evenkeel.model.simulation.node_templates import labels_set_later
+from evenkeel.model.simulation import node_templates
+from evenkeel.model.simulation.model import Cluster, Owner
 from evenkeel.model.simulation.timings import FAST_NODE_PROVISIONING_S, NODE_PROVISIONING_S
 from evenkeel.model.simulation.upgrades import providers
 from evenkeel.model.simulation.upgrades.providers import one_at_a_time
@@ -40,17 +40,45 @@ def _strategy(provider: Provider, pool: Pool, cluster: Cluster) -> Strategy:
     strategy = provider.strategy(pool, cluster)
     if provider is one_at_a_time.PROVIDER:
         return strategy
-    return replace(strategy, caveats=(*strategy.caveats, *_lost_labels(pool, cluster)))
-
-
-def _lost_labels(pool: Pool, cluster: Cluster) -> Iterator[Caveat]:
-    """Yield a caveat for each label that pods need, and that new nodes have only if someone sets it again."""
     resource = cluster.karpenter_pools.get(pool.name)
-    needs = [(pod.owner, required_label_keys(pod.info.spec)) for pod in pool.evictable_pods]
-    for key in sorted(labels_set_later(pool.nodes, resource.spec if resource else {})):
-        if owners := frozenset(owner for owner, keys in needs if key in keys):
-            names = join_truncated(sorted(owner.reference for owner in owners))
-            yield Caveat(f"node pool {pool.name} may not give new nodes the label {key}, needed by {names}", owners)
+    stated = pool.settings.labels if resource is None else node_templates.stated_labels(resource.spec)
+    needed = _needed_labels(pool)
+    lost = {key: owners for key, owners in needed.items() if node_templates.may_lose_label(key, pool.nodes, stated)}
+    caveats = (
+        *(
+            Caveat(f"node pool {pool.name} may not give new nodes the label {key}, needed by {_names(owners)}", owners)
+            for key, owners in lost.items()
+        ),
+        *_exposed_daemon_sets(pool, cluster),
+    )
+    trusted = [key for key in needed if stated is None and key not in lost and not node_templates.is_system_label(key)]
+    assumed = [f"node pool {pool.name} gives new nodes the label {key}" for key in trusted]
+    return replace(strategy, caveats=(*strategy.caveats, *caveats), assumed=(*strategy.assumed, *assumed))
+
+
+def _needed_labels(pool: Pool) -> dict[str, frozenset[Owner]]:
+    """Return the keys of the labels of the pool's nodes that its pods ask for, in order, with the pods' owners."""
+    present = {key for node in pool.nodes for key in node.labels}
+    owners: dict[str, set[Owner]] = defaultdict(set)
+    for pod in pool.evictable_pods:
+        for key in required_label_keys(pod.info.spec) & present:
+            owners[key].add(pod.owner)
+    return {key: frozenset(owners[key]) for key in sorted(owners)}
+
+
+def _exposed_daemon_sets(pool: Pool, cluster: Cluster) -> Iterator[Caveat]:
+    """Yield a caveat for each DaemonSet behind a load balancer. No drain evicts its pods: they end with their node."""
+    nodes = set(pool.nodes)
+    for backend in cluster.backends:
+        if any(service.spec.type in ("LoadBalancer", "NodePort") for service in backend.services):
+            pods = (pod for pod in backend.pods if pod.node in nodes)
+            if owners := frozenset(pod.owner for pod in pods if pod.owner.kind == "DaemonSet"):
+                text = f"the load balancer of {_names(owners)} may use a node of pool {pool.name} until it is deleted"
+                yield Caveat(text, owners)
+
+
+def _names(owners: Iterable[Owner]) -> str:
+    return join_truncated(sorted(owner.reference for owner in owners))
 
 
 def _pool_of(node: NodeInfo) -> tuple[Provider, str]:

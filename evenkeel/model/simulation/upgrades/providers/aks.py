@@ -52,6 +52,7 @@ def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, An
         "max_unavailable": upgrade.get("maxUnavailable") or None,
         "drain_timeout_s": 60 * timeout or None,
         "soak_s": 60 * soak,
+        "labels": list(unstructured.mapping(document, "nodeLabels")),
     }
 
 
@@ -59,6 +60,9 @@ PROVIDER = Provider(
     rank=30,
     pool_of=lambda node: node.labels.get("kubernetes.azure.com/agentpool"),
     strategy=_strategy,
-    settings=("strategy: surge", "max_surge", "max_unavailable", "drain_timeout_s", "force", "soak_s", "node_start_s"),
+    settings=(
+        *("strategy: surge", "max_surge", "max_unavailable", "drain_timeout_s", "force", "soak_s"),
+        *("labels", "node_start_s"),
+    ),
     read_description=_read_description,
 )

@@ -66,6 +66,7 @@ def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, An
     return name, {
         "max_unavailable": f"{percentage}%" if percentage else update.get("maxUnavailable"),
         "strategy": "minimal" if update.get("updateStrategy") == "MINIMAL" else "surge",
+        "labels": list(unstructured.mapping(document, "nodegroup.labels")),
     }
 
 
@@ -73,6 +74,6 @@ PROVIDER = Provider(
     rank=30,
     pool_of=lambda node: node.labels.get("eks.amazonaws.com/nodegroup"),
     strategy=_strategy,
-    settings=("strategy: surge", "strategy: minimal", "max_unavailable", "force", "node_start_s"),
+    settings=("strategy: surge", "strategy: minimal", "max_unavailable", "force", "labels", "node_start_s"),
     read_description=_read_description,
 )

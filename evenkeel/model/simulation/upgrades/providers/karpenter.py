@@ -28,6 +28,7 @@ from evenkeel.model.simulation.model import Cluster, SimulatedPod, Trigger, pods
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline, Obstacle, ObstacleKind
 from evenkeel.model.simulation.timings import NODE_PROVISIONING_S
 from evenkeel.model.simulation.upgrades.packing import Launch, pack
+from evenkeel.model.simulation.upgrades.schedules import Window, leave_a_pause
 from evenkeel.model.simulation.upgrades.strategy import Caveat, Group, Pool, Provider, Strategy, add_node
 
 DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
@@ -323,6 +324,13 @@ def _caveats(pool: Pool, spec: Mapping[str, Any], grace_periods: int) -> Iterato
         yield Caveat(f"{name} has a node without {INITIALIZED_LABEL}, which Karpenter does not disrupt")
     if keys := sorted({each.key for node in pool.nodes for each in node_templates.unmet(node, spec)}):
         yield Caveat(f"{name} requires another {join_truncated(keys)} than its nodes have", everyone)
+    freezes = [
+        Window(unstructured.text(budget, "schedule"), duration_s(unstructured.text(budget, "duration")) or 0)
+        for budget in unstructured.mappings(spec, "disruption.budgets")
+        if "schedule" in budget and _allowed(pool, [budget], "Drifted") == 0
+    ]
+    if freezes and not leave_a_pause(freezes):
+        yield Caveat(f"the scheduled budgets of {name} may never let Karpenter replace a node")
     if "replicas" in spec:
         yield Caveat(f"{name} is static, and Karpenter replaces such nodes in another way", everyone)
 
