@@ -30,8 +30,8 @@ class NodePool(Section, frozen=True):
     """The wait after each node on AKS, or after each batch of a blue-green upgrade."""
     pool_soak_s: Seconds | None = None
     """The wait before a blue-green upgrade deletes the old nodes."""
-    labels: tuple[str, ...] | None = None
-    """The keys of the labels that the pool gives new nodes. By default, those that are equal on all its nodes."""
+    labels: dict[str, str] | None = None
+    """The labels that the pool gives new nodes. By default, those that are equal on all its nodes."""
     node_start_s: Seconds | None = None
     """The time until a new node is Ready. By default, both 30 s and 3 min are simulated."""
 

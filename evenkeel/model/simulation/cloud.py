@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 
 from evenkeel.kube.node_matching import HOSTNAME_LABEL
 from evenkeel.model.scheduling import scheduler
-from evenkeel.model.scheduling.pods import Pod
+from evenkeel.model.scheduling.pods import Pod, parse_resources
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation.engine import Process, Simulation
 from evenkeel.model.simulation.model import Autoscaler, SimulatedPod, pods_on
@@ -91,19 +92,35 @@ def autoscale(simulation: Simulation, autoscaler: Autoscaler) -> Process:
                 simulation.schedule(pod)
 
 
-def pool_can_grow(simulation: Simulation, like: NodeInfo) -> bool:
-    """Return whether the limits of the node's Karpenter NodePool leave room for one more like it."""
+def pool_can_grow(simulation: Simulation, like: NodeInfo, removed: Sequence[NodeInfo]) -> bool:
+    """Return whether the limits of the node's Karpenter NodePool leave room for one more like it.
+
+    They do if they did at the start, or if the pool's nodes that were `removed` since have left that room.
+    """
     autoscaler = simulation.cluster.autoscaler
-    return autoscaler is None or _within_limits(like, (), autoscaler)
+    if autoscaler is None or _within_limits(like, (), autoscaler):
+        return True
+    added = [node for name in simulation.timeline.added_nodes if (node := simulation.state.nodes.get(name))]
+    return _within_limits(like, added, autoscaler, removed)
 
 
-def _within_limits(template: NodeInfo, added: Sequence[NodeInfo], autoscaler: Autoscaler) -> bool:
-    """Return whether the template's Karpenter NodePool may grow by it, after the nodes that were added already."""
+def _within_limits(
+    template: NodeInfo, added: Sequence[NodeInfo], autoscaler: Autoscaler, removed: Sequence[NodeInfo] = ()
+) -> bool:
+    """Return whether the template's Karpenter NodePool may grow by it, after nodes were added and removed."""
     pool = template.labels.get(KARPENTER_NODE_POOL, "")
     nodes = [template, *(node for node in added if node.labels.get(KARPENTER_NODE_POOL) == pool)]
     headroom = autoscaler.pool_headroom.get(pool, {})
-    sizes = [{"nodes": 1} | node.allocatable for node in nodes]
-    return all(sum(size.get(name, 0) for size in sizes) <= amount for name, amount in headroom.items())
+    taken, freed = pool_usage(nodes), pool_usage(removed)
+    return all(taken[name] - freed[name] <= amount for name, amount in headroom.items())
+
+
+def pool_usage(nodes: Iterable[NodeInfo]) -> Counter[str]:
+    """Return what the nodes count against the limits of a NodePool: their number, and their capacity."""
+    usage: Counter[str] = Counter()
+    for node in nodes:
+        usage.update({"nodes": 1} | node.allocatable | parse_resources(node.node.status.capacity))
+    return usage
 
 
 def _group_can_grow(

@@ -98,6 +98,8 @@ def _stop_retrying(simulation: Simulation, refusal: Obstacle) -> None:
     action = refusal.deadline.action if refusal.deadline else AtDeadline.GIVE_UP
     if action is AtDeadline.GIVE_UP:
         simulation.timeline.blocked.setdefault(refusal.pod.owner, refusal)
+        if refusal.deadline:  # the node is uncordoned next, and may then take the pod that the budget waited for
+            simulation.explain_unschedulable(refusal.pod.owner)
     elif action is not AtDeadline.POSTPONE:
         simulation.timeline.forced.setdefault(refusal.pod.owner, refusal)
         graceful = action is AtDeadline.DELETE

@@ -108,7 +108,7 @@ class Simulation(PodTracker):
         while self._reconcile():
             if self.advance():
                 continue
-            self._explain_unschedulable()
+            self.explain_unschedulable()
             if not self.operations:
                 break
             self.resume(next(reversed(self.operations)), False)  # an earlier one may be waiting for it
@@ -310,8 +310,9 @@ class Simulation(PodTracker):
                     return Obstacle(ObstacleKind.VOLUME_ATTACHED, pod, claim.name, by_chance=avoidable)
         return None
 
-    def _explain_unschedulable(self) -> None:
-        pods = {pod.owner: pod for pod in self.queue.unschedulable}
+    def explain_unschedulable(self, only: Owner | None = None) -> None:
+        """Record why pods are unschedulable now, once for each owner or `only` for one."""
+        pods = {pod.owner: pod for pod in self.queue.unschedulable if only in (None, pod.owner)}
         for index, pod in enumerate(pods.values()):
             reason = scheduler.explain(pod.info, self.state) if index < MAX_EXPLANATIONS else ""
             volume_bound = bool(pod.info.claims) and any(

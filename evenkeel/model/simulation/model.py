@@ -78,6 +78,7 @@ class Lifecycle:
     cut_short_of_s: float = 0
     startup_is_assumed: bool = False
     deregistration_delay_s: float = 0  # of a cloud load balancer, if a manifest states it
+    is_balancer_target: bool = False  # a cloud load balancer sends requests directly to the pod
 
     @cached_property
     def seamless(self) -> bool:

@@ -6,7 +6,7 @@ Source: Karpenter documentation, "NodePools".
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from msgspec.structs import replace
@@ -18,9 +18,11 @@ from evenkeel.kube.objects.pod import Requirement
 from evenkeel.kube.snapshot.redaction import is_redacted
 from evenkeel.model.scheduling.state import NodeInfo
 
+AKS_NODE_POOL = "kubernetes.azure.com/agentpool"
 _SYSTEM_LABEL = re.compile(
     r"([^/]*\.)?(kubernetes\.io|k8s\.(io|aws)|karpenter\.[^/]+|(amazonaws|azure|google)\.com|gke\.io)/"
 )
+_AKS_LABELS = ("agentpool", "storageprofile", "storagetier", "accelerator")  # reserved, but without a prefix
 _VERSION_LABEL = re.compile(r"/.*(image|version)", re.IGNORECASE)  # such as eks.amazonaws.com/nodegroup-image
 _ADMINISTRATORS_PREFIXES = ("node-role.kubernetes.io/", "node-restriction.kubernetes.io/")  # denied to kubelets
 
@@ -49,28 +51,31 @@ def unmet(node: NodeInfo, spec: Mapping[str, Any]) -> Iterator[Requirement]:
                 yield requirement
 
 
-def stated_labels(spec: Mapping[str, Any]) -> set[str]:
-    """Return the keys of the labels that the NodePool with this spec gives its nodes."""
+def stated_labels(spec: Mapping[str, Any]) -> Mapping[str, None]:
+    """Return the labels that the NodePool with this spec gives its nodes, without values: `successor` has those."""
     required = (unstructured.text(each, "key") for each in unstructured.mappings(spec, "template.spec.requirements"))
-    return {*unstructured.mapping(spec, "template.metadata.labels"), *required}
+    return dict.fromkeys([*unstructured.mapping(spec, "template.metadata.labels"), *required])
 
 
-def may_lose_label(key: str, nodes: Sequence[NodeInfo], stated: Collection[str] | None) -> bool:
+def may_lose_label(key: str, nodes: Sequence[NodeInfo], stated: Mapping[str, str | None] | None) -> bool:
     """Return whether the replacements of a pool's nodes may lack a label that some have, or have another value.
 
-    `stated` has the keys of the labels that the pool gives its nodes. If that is not known, a label counts as the
-    pool's if all nodes have it with one value, and a kubelet may set it.
+    `stated` has the labels that the pool gives its nodes. If that is not known, a label counts as the pool's if
+    all nodes have it with one value, and a kubelet may set it.
     """
-    if is_system_label(key):
+    if is_system_label(key, nodes):
         return _VERSION_LABEL.search(key) is not None
-    if stated is not None:
-        return key not in stated
-    return key.startswith(_ADMINISTRATORS_PREFIXES) or len({node.labels.get(key) for node in nodes}) > 1
+    values = {node.labels.get(key) for node in nodes}
+    if stated is None:
+        return key.startswith(_ADMINISTRATORS_PREFIXES) or len(values) > 1
+    return key not in stated or (stated[key] is not None and values != {stated[key]})
 
 
-def is_system_label(key: str) -> bool:
-    """Return whether Kubernetes or a cloud sets the node label with this key."""
-    return _SYSTEM_LABEL.match(key) is not None and not key.startswith(_ADMINISTRATORS_PREFIXES)
+def is_system_label(key: str, nodes: Sequence[NodeInfo]) -> bool:
+    """Return whether Kubernetes or their cloud sets the label with this key on these nodes."""
+    if key in _AKS_LABELS:
+        return all(AKS_NODE_POOL in node.labels for node in nodes)
+    return bool(_SYSTEM_LABEL.match(key)) and not key.startswith(_ADMINISTRATORS_PREFIXES)
 
 
 def _is_legible(texts: Iterable[str]) -> bool:

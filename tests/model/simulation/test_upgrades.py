@@ -190,11 +190,11 @@ def test_settings_for_a_pool_that_does_not_exist_are_an_error() -> None:
     [
         (
             {"nodegroup": {"nodegroupName": "main", "updateConfig": {"maxUnavailablePercentage": 33}}},
-            NodePool(strategy="surge", max_unavailable="33%", labels=()),
+            NodePool(strategy="surge", max_unavailable="33%", labels={}),
         ),
         (
             [{"name": "main", "selfLink": "https://x/nodePools/main", "upgradeSettings": {"maxUnavailable": 2}}],
-            NodePool(strategy="surge", max_surge=0, max_unavailable=2, labels=()),
+            NodePool(strategy="surge", max_surge=0, max_unavailable=2, labels={}),
         ),
         (
             {
@@ -208,11 +208,11 @@ def test_settings_for_a_pool_that_does_not_exist_are_an_error() -> None:
                     },
                 },
             },
-            NodePool(strategy="blue-green", max_unavailable="25%", soak_s=10, pool_soak_s=600, labels=()),
+            NodePool(strategy="blue-green", max_unavailable="25%", soak_s=10, pool_soak_s=600, labels={}),
         ),
         (
             {"name": "main", "vmSize": "x", "upgradeSettings": {"maxSurge": "33%", "drainTimeoutInMinutes": None}},
-            NodePool(max_surge="33%", soak_s=0, labels=()),
+            NodePool(max_surge="33%", soak_s=0, labels={}),
         ),
     ],
 )
@@ -400,26 +400,31 @@ def test_a_label_that_an_upgrade_changes_or_no_kubelet_may_set_rules_out_a_go(ke
     assert (result.verdict, [key in each for each in result.unknowns]) == ("unknown", [True])
 
 
+@pytest.mark.parametrize(("labels", "verdict"), [(AKS, "pass"), (EKS, "unknown")])
+def test_only_aks_sets_its_labels_without_a_prefix(labels: Manifest, verdict: str) -> None:
+    assert prediction(*pool(labels | {"agentpool": "x"}), *needing("agentpool"), labels={}).verdict == verdict
+
+
 def test_a_label_of_all_nodes_is_assumed_to_be_the_pools() -> None:
     result = prediction(*pool(EKS | {"disk": "x"}), *needing("disk"))
     assert result.verdict == "pass"
     assert "node pool main gives new nodes the label disk" in result.assumptions
 
 
-@pytest.mark.parametrize(("key", "verdict"), [("team", "pass"), ("disk", "unknown")])
+@pytest.mark.parametrize(("key", "verdict"), [("team", "pass"), ("disk", "unknown"), ("tier", "unknown")])
 @pytest.mark.parametrize(
     ("labels", "document"),
     [
-        (EKS, {"nodegroup": {"nodegroupName": "main", "labels": {"team": "x"}}}),
-        (GKE, {"name": "main", "selfLink": "/nodePools/main", "config": {"labels": {"team": "x"}}}),
-        (AKS, {"name": "main", "vmSize": "x", "nodeLabels": {"team": "x"}}),
+        (EKS, {"nodegroup": {"nodegroupName": "main", "labels": {"team": "x", "tier": "y"}}}),
+        (GKE, {"name": "main", "selfLink": "/nodePools/main", "config": {"labels": {"team": "x", "tier": "y"}}}),
+        (AKS, {"name": "main", "vmSize": "x", "nodeLabels": {"team": "x", "tier": "y"}}),
     ],
 )
 def test_the_description_of_a_pool_shows_which_labels_were_set_by_hand(
     labels: Manifest, document: Manifest, key: str, verdict: str
 ) -> None:
     stated = read_descriptions(document)["main"].labels
-    result = prediction(*pool(labels | {"team": "x", "disk": "x"}), *needing(key), labels=stated)
+    result = prediction(*pool(labels | {key: "x"}), *needing(key), labels=stated)
     assert result.verdict == verdict
     assert not any("gives new nodes" in each for each in result.assumptions)
 
@@ -433,13 +438,24 @@ def test_the_description_of_a_pool_shows_which_labels_were_set_by_hand(
         ([("@daily", "24h")], "unknown"),
         ([("* * * * *", "1m")], "unknown"),
         ([("0 8 * * *", "12h"), ("0 20 * * *", "12h")], "unknown"),
-        ([("every night", "8h")], "unknown"),
+        ([("0 0 30 2 *", "8h")], "unknown"),
         ([("@daily", "99999999999999h")], "unknown"),
     ],
 )
 def test_scheduled_budgets_of_zero_must_leave_a_pause(windows: list[tuple[str, str]], verdict: str) -> None:
     freezes = ({"nodes": "0", "schedule": schedule, "duration": duration} for schedule, duration in windows)
     assert prediction(*pool(KARPENTER), node_pool({"nodes": "1"}, *freezes)).verdict == verdict
+
+
+@pytest.mark.parametrize("schedule", ["every night", "0 25 * * *", "0 9 * * 7", "0 22-6 * * *", "0 0 * * SAT-SUN"])
+def test_a_schedule_that_karpenter_rejects_rules_out_a_go(schedule: str) -> None:
+    result = prediction(*pool(KARPENTER), node_pool({"nodes": "2", "schedule": schedule, "duration": "1h"}))
+    assert (result.verdict, ["invalid schedule" in each for each in result.unknowns]) == ("unknown", [True])
+
+
+def test_a_node_that_needs_no_replacement_leaves_room_within_the_limits() -> None:
+    objects = [*pool(KARPENTER), *app("web", "a1 b1"), budget(maxUnavailable=1)]
+    assert prediction(*objects, node_pool({"nodes": "1"}, limits={"cpu": "16"})).verdict == "pass"
 
 
 @pytest.mark.parametrize(("cpu", "verdict"), [("8", "fail"), ("12", "pass")])
@@ -461,11 +477,27 @@ def test_a_pod_that_is_stuck_in_terminating_rules_out_a_go(
     assert predict(snapshot(*pool(EKS), pod), policy({}), request_).verdict == verdict
 
 
-@pytest.mark.parametrize(("kind", "expected"), [("LoadBalancer", Effect.UNKNOWN), ("ClusterIP", Effect.OK)])
-def test_requests_from_a_load_balancer_to_a_daemonset_are_not_known_to_survive(kind: str, expected: Effect) -> None:
-    web = app("web", "a1 b1", kind="DaemonSet", exposed={"type": kind})
+@pytest.mark.parametrize(
+    ("exposed", "expected"),
+    [({"type": "LoadBalancer"}, Effect.UNKNOWN), ({"externalIPs": ["192.0.2.1"]}, Effect.UNKNOWN), ({}, Effect.OK)],
+)
+def test_requests_from_outside_to_a_daemonset_are_not_known_to_survive(exposed: Manifest, expected: Effect) -> None:
+    web = app("web", "a1 b1", kind="DaemonSet", exposed=exposed)
     del web[0]["spec"]["replicas"]
     assert upgrade_cell(*pool(GKE, 2), *web).effect is expected
+
+
+def test_requests_from_a_network_endpoint_group_to_a_daemonset_are_not_known_to_survive() -> None:
+    web = app("web", "a1 b1", kind="DaemonSet")
+    del web[0]["spec"]["replicas"]
+    web[1]["metadata"]["annotations"] = {"cloud.google.com/neg-status": "{}"}
+    assert upgrade_cell(*pool(GKE, 2), *web).effect is Effect.UNKNOWN
+
+
+def test_a_drain_that_times_out_names_why_the_replacement_was_unschedulable() -> None:
+    web = [*app("web", "a1 a1", {"nodeSelector": {"kubernetes.io/hostname": "a1"}}), budget(maxUnavailable=1)]
+    [blocker] = prediction(*pool(EKS), *web).blockers
+    assert "a1" in blocker.causes[0].what
 
 
 def test_a_node_pool_that_is_not_ready_launches_no_replacement() -> None:

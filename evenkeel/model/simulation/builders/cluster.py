@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 
@@ -33,7 +33,7 @@ from evenkeel.model.simulation.builders.dependencies import link_backends
 from evenkeel.model.simulation.builders.loads import attach_loads
 from evenkeel.model.simulation.builders.pods import PodFactory, live_owners
 from evenkeel.model.simulation.builders.reading import list_if_readable, why_unreadable
-from evenkeel.model.simulation.cloud import KARPENTER_CAPACITY_TYPE, KARPENTER_NODE_POOL
+from evenkeel.model.simulation.cloud import KARPENTER_CAPACITY_TYPE, KARPENTER_NODE_POOL, pool_usage
 from evenkeel.model.simulation.model import AdmissionWebhook, Autoscaler, Backend, Cluster, Owner, SimulatedPod
 from evenkeel.model.simulation.node_groups import STATUS_CONFIG_MAP, parse_status
 from evenkeel.model.simulation.quotas import REPLICA_SET_COUNT, Quota
@@ -261,10 +261,7 @@ def _autoscaler(snapshot: Snapshot, state: ClusterState, backends: Sequence[Back
 
 def _headroom(pool: KarpenterNodePool, state: ClusterState) -> ResourceList:
     """Return what is left of the NodePool's limits. Where its status does not say what is used, its nodes do."""
-    used: Counter[str] = Counter()
-    for node in state.nodes.values():
-        if node.labels.get(KARPENTER_NODE_POOL) == pool.name:
-            used.update({"nodes": 1} | node.allocatable)
+    used = pool_usage(node for node in state.nodes.values() if node.labels.get(KARPENTER_NODE_POOL) == pool.name)
     reported = parse_resources(unstructured.quantities(pool.status, "resources"))
     limits = parse_resources(unstructured.quantities(pool.spec, "limits"))
     return {resource: limit - reported.get(resource, used[resource]) for resource, limit in limits.items()}

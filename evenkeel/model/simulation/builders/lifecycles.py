@@ -141,6 +141,7 @@ def _lifecycle(
         cut_short_of_s,
         is_assumed,
         deregistration_delay_s,
+        is_balancer_target=registration is not Registration.NONE,
     )
 
 

@@ -13,6 +13,7 @@ from evenkeel.base.extensions import collect
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.wording import join_truncated
 from evenkeel.kube.node_matching import required_label_keys
+from evenkeel.kube.objects.networking import Service
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation import node_templates
 from evenkeel.model.simulation.model import Cluster, Owner
@@ -40,20 +41,22 @@ def _strategy(provider: Provider, pool: Pool, cluster: Cluster) -> Strategy:
     strategy = provider.strategy(pool, cluster)
     if provider is one_at_a_time.PROVIDER:
         return strategy
+    strategy = _with_label_checks(strategy, pool, cluster)
+    return replace(strategy, caveats=(*strategy.caveats, *_exposed_daemon_sets(pool, cluster)))
+
+
+def _with_label_checks(strategy: Strategy, pool: Pool, cluster: Cluster) -> Strategy:
+    """Add a caveat for each needed label that new nodes may lack, and an assumption for each that nothing states."""
     resource = cluster.karpenter_pools.get(pool.name)
     stated = pool.settings.labels if resource is None else node_templates.stated_labels(resource.spec)
-    needed = _needed_labels(pool)
-    lost = {key: owners for key, owners in needed.items() if node_templates.may_lose_label(key, pool.nodes, stated)}
-    caveats = (
-        *(
-            Caveat(f"node pool {pool.name} may not give new nodes the label {key}, needed by {_names(owners)}", owners)
-            for key, owners in lost.items()
-        ),
-        *_exposed_daemon_sets(pool, cluster),
-    )
-    trusted = [key for key in needed if stated is None and key not in lost and not node_templates.is_system_label(key)]
-    assumed = [f"node pool {pool.name} gives new nodes the label {key}" for key in trusted]
-    return replace(strategy, caveats=(*strategy.caveats, *caveats), assumed=(*strategy.assumed, *assumed))
+    caveats, assumed = list(strategy.caveats), list(strategy.assumed)
+    for key, owners in _needed_labels(pool).items():
+        if node_templates.may_lose_label(key, pool.nodes, stated):
+            text = f"node pool {pool.name} may not give new nodes the label {key}, needed by {_names(owners)}"
+            caveats.append(Caveat(text, owners))
+        elif stated is None and not node_templates.is_system_label(key, pool.nodes):
+            assumed.append(f"node pool {pool.name} gives new nodes the label {key}")
+    return replace(strategy, caveats=tuple(caveats), assumed=tuple(assumed))
 
 
 def _needed_labels(pool: Pool) -> dict[str, frozenset[Owner]]:
@@ -69,12 +72,17 @@ def _needed_labels(pool: Pool) -> dict[str, frozenset[Owner]]:
 def _exposed_daemon_sets(pool: Pool, cluster: Cluster) -> Iterator[Caveat]:
     """Yield a caveat for each DaemonSet behind a load balancer. No drain evicts its pods: they end with their node."""
     nodes = set(pool.nodes)
+    entry_points = {link.target for link in cluster.links if link.edge.external_only}
     for backend in cluster.backends:
-        if any(service.spec.type in ("LoadBalancer", "NodePort") for service in backend.services):
-            pods = (pod for pod in backend.pods if pod.node in nodes)
-            if owners := frozenset(pod.owner for pod in pods if pod.owner.kind == "DaemonSet"):
-                text = f"the load balancer of {_names(owners)} may use a node of pool {pool.name} until it is deleted"
-                yield Caveat(text, owners)
+        pods = [pod for pod in backend.pods if pod.owner.kind == "DaemonSet" and pod.node in nodes]
+        is_exposed = backend in entry_points or any(map(_is_exposed, backend.services))
+        if owners := frozenset(pod.owner for pod in pods if is_exposed or pod.lifecycle.is_balancer_target):
+            text = f"the load balancer of {_names(owners)} may use a node of pool {pool.name} until it is deleted"
+            yield Caveat(text, owners)
+
+
+def _is_exposed(service: Service) -> bool:
+    return service.spec.type in ("LoadBalancer", "NodePort") or bool(service.spec.external_ips)
 
 
 def _names(owners: Iterable[Owner]) -> str:

@@ -10,6 +10,7 @@ from typing import Any
 
 from evenkeel.kube import unstructured
 from evenkeel.model.simulation.model import Cluster
+from evenkeel.model.simulation.node_templates import AKS_NODE_POOL
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline
 from evenkeel.model.simulation.upgrades.strategy import Pool, Provider, Strategy
 from evenkeel.model.simulation.upgrades.surge import Surge
@@ -52,13 +53,13 @@ def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, An
         "max_unavailable": upgrade.get("maxUnavailable") or None,
         "drain_timeout_s": 60 * timeout or None,
         "soak_s": 60 * soak,
-        "labels": list(unstructured.mapping(document, "nodeLabels")),
+        "labels": unstructured.mapping(document, "nodeLabels"),
     }
 
 
 PROVIDER = Provider(
     rank=30,
-    pool_of=lambda node: node.labels.get("kubernetes.azure.com/agentpool"),
+    pool_of=lambda node: node.labels.get(AKS_NODE_POOL),
     strategy=_strategy,
     settings=(
         *("strategy: surge", "max_surge", "max_unavailable", "drain_timeout_s", "force", "soak_s"),

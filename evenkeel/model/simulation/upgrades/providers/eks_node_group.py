@@ -66,7 +66,7 @@ def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, An
     return name, {
         "max_unavailable": f"{percentage}%" if percentage else update.get("maxUnavailable"),
         "strategy": "minimal" if update.get("updateStrategy") == "MINIMAL" else "surge",
-        "labels": list(unstructured.mapping(document, "nodegroup.labels")),
+        "labels": unstructured.mapping(document, "nodegroup.labels"),
     }
 
 

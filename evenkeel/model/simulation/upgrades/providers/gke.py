@@ -94,7 +94,7 @@ def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, An
         raise ValueError(
             f"node pool {name} uses neither surge nor standard blue-green, and other GKE strategies are not modelled"
         )
-    labels = list(unstructured.mapping(document, "config.labels"))
+    labels = unstructured.mapping(document, "config.labels")
     if upgrade.get("strategy") != "BLUE_GREEN":
         limits = {"max_surge": upgrade.get("maxSurge", 0), "max_unavailable": upgrade.get("maxUnavailable", 0)}
         return name, {"strategy": "surge", "labels": labels, **(limits if upgrade else {})}

@@ -27,8 +27,8 @@ from evenkeel.model.simulation.event_loop import Condition
 from evenkeel.model.simulation.model import Cluster, SimulatedPod, Trigger, pods_on
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline, Obstacle, ObstacleKind
 from evenkeel.model.simulation.timings import NODE_PROVISIONING_S
+from evenkeel.model.simulation.upgrades import schedules
 from evenkeel.model.simulation.upgrades.packing import Launch, pack
-from evenkeel.model.simulation.upgrades.schedules import Window, leave_a_pause
 from evenkeel.model.simulation.upgrades.strategy import Caveat, Group, Pool, Provider, Strategy, add_node
 
 DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
@@ -198,7 +198,7 @@ class Drift(Replacement):
     def _why_no_replacement(self, simulation: Simulation, node: NodeInfo, pod: SimulatedPod) -> str:
         if not self.is_ready:
             return f"NodePool {self.pool} is not Ready"
-        if not cloud.pool_can_grow(simulation, node):
+        if not cloud.pool_can_grow(simulation, node, [each for each in self.nodes if each.removed]):
             return f"NodePool {self.pool} is at its limits"
         if not scheduler.is_allowed_on(pod.replacement_info, self.successors[node], simulation.state):
             return f"the labels or taints of new nodes in NodePool {self.pool} exclude a pod"
@@ -324,12 +324,10 @@ def _caveats(pool: Pool, spec: Mapping[str, Any], grace_periods: int) -> Iterato
         yield Caveat(f"{name} has a node without {INITIALIZED_LABEL}, which Karpenter does not disrupt")
     if keys := sorted({each.key for node in pool.nodes for each in node_templates.unmet(node, spec)}):
         yield Caveat(f"{name} requires another {join_truncated(keys)} than its nodes have", everyone)
-    freezes = [
-        Window(unstructured.text(budget, "schedule"), duration_s(unstructured.text(budget, "duration")) or 0)
-        for budget in unstructured.mappings(spec, "disruption.budgets")
-        if "schedule" in budget and _allowed(pool, [budget], "Drifted") == 0
-    ]
-    if freezes and not leave_a_pause(freezes):
+    scheduled = [budget for budget in unstructured.mappings(spec, "disruption.budgets") if "schedule" in budget]
+    if not all(schedules.is_valid(unstructured.text(budget, "schedule")) for budget in scheduled):
+        yield Caveat(f"{name} has a budget with an invalid schedule, and Karpenter then replaces no node")
+    elif not schedules.leave_a_pause([each for each in scheduled if _allowed(pool, [each], "Drifted") == 0]):
         yield Caveat(f"the scheduled budgets of {name} may never let Karpenter replace a node")
     if "replicas" in spec:
         yield Caveat(f"{name} is static, and Karpenter replaces such nodes in another way", everyone)
