@@ -31,7 +31,7 @@ class NodePool(Section, frozen=True):
     pool_soak_s: Seconds | None = None
     """The wait before a blue-green upgrade deletes the old nodes."""
     labels: dict[str, str] | None = None
-    """The labels that the pool gives new nodes. By default, those that are equal on all its nodes."""
+    """The labels that new nodes get. If omitted, they are assumed to get those that all present nodes share."""
     node_start_s: Seconds | None = None
     """The time until a new node is Ready. By default, both 30 s and 3 min are simulated."""
 

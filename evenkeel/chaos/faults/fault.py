@@ -49,7 +49,7 @@ class Fault(ABC):
     application_targets: Collection[str] = ()
     """The targets that test the application. A victim of these that has none of its Ready pods is refused."""
     control_plane_targets: Collection[str] = ()
-    """The targets that test the control plane. For all others, the API is probed only lightly."""
+    """The targets that test the control plane. Only for these is the Kubernetes API probed at the full rate."""
 
     requirements: Requirements = Requirements()
     disruption: Disruption = Disruption()

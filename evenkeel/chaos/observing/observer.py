@@ -115,7 +115,7 @@ class Observer:
     def start(self, selector: LabelSelector | None, also: Sequence[Poller] = (), *, light: bool = False) -> None:
         """Start the default pollers and those in `also`. `selector` selects the application's pods.
 
-        Set `light` if no check follows the control plane. Its Leases and pods are then polled less often.
+        Set `light` to poll the Leases and pods of the control plane less often.
         """
         for poller in (*self._default_pollers(selector, light), *also):
             self._histories[poller.name] = PollHistory(kind=poller.name, succeeded=[], failed=[])

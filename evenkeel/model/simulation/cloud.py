@@ -92,10 +92,10 @@ def autoscale(simulation: Simulation, autoscaler: Autoscaler) -> Process:
                 simulation.schedule(pod)
 
 
-def pool_can_grow(simulation: Simulation, like: NodeInfo, removed: Sequence[NodeInfo]) -> bool:
+def pool_can_grow(simulation: Simulation, like: NodeInfo, removed: Iterable[NodeInfo]) -> bool:
     """Return whether the limits of the node's Karpenter NodePool leave room for one more like it.
 
-    They do if they did at the start, or if the pool's nodes that were `removed` since have left that room.
+    That room may have been there from the start, or have been freed by the pool's `removed` nodes.
     """
     autoscaler = simulation.cluster.autoscaler
     if autoscaler is None or _within_limits(like, (), autoscaler):
@@ -105,12 +105,13 @@ def pool_can_grow(simulation: Simulation, like: NodeInfo, removed: Sequence[Node
 
 
 def _within_limits(
-    template: NodeInfo, added: Sequence[NodeInfo], autoscaler: Autoscaler, removed: Sequence[NodeInfo] = ()
+    template: NodeInfo, added: Sequence[NodeInfo], autoscaler: Autoscaler, removed: Iterable[NodeInfo] = ()
 ) -> bool:
     """Return whether the template's Karpenter NodePool may grow by it, after nodes were added and removed."""
     pool = template.labels.get(KARPENTER_NODE_POOL, "")
+    if not (headroom := autoscaler.pool_headroom.get(pool)):
+        return True
     nodes = [template, *(node for node in added if node.labels.get(KARPENTER_NODE_POOL) == pool)]
-    headroom = autoscaler.pool_headroom.get(pool, {})
     taken, freed = pool_usage(nodes), pool_usage(removed)
     return all(taken[name] - freed[name] <= amount for name, amount in headroom.items())
 

@@ -72,7 +72,7 @@ def may_lose_label(key: str, nodes: Sequence[NodeInfo], stated: Mapping[str, str
 
 
 def is_system_label(key: str, nodes: Sequence[NodeInfo]) -> bool:
-    """Return whether Kubernetes or their cloud sets the label with this key on these nodes."""
+    """Return whether Kubernetes or the cloud provider, not the user, sets this label on these nodes."""
     if key in _AKS_LABELS:
         return all(AKS_NODE_POOL in node.labels for node in nodes)
     return bool(_SYSTEM_LABEL.match(key)) and not key.startswith(_ADMINISTRATORS_PREFIXES)

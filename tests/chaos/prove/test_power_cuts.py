@@ -26,3 +26,5 @@ def test_the_power_cut_of_a_worker_refuses_a_control_plane_node(settings: Settin
     assert aimed.PowerCutOf(by_role[False]).select(context, experiment.target).nodes == (by_role[False],)
     with pytest.raises(NoVictimError, match="is a control-plane node"):
         aimed.PowerCutOf(by_role[True]).select(context, experiment.target)
+    fault = aimed.ControlPlanePowerCutOf(by_role[True])
+    assert set(fault.control_plane_targets) == set(fault.targets)

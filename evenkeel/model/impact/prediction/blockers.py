@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.prediction import Blocker, DrainFlag
 from evenkeel.model.impact import diagnosis
+from evenkeel.model.simulation.builders.pods import NODE_BOUND_KINDS
 from evenkeel.model.simulation.model import Cluster, Owner, SimulatedPod
 from evenkeel.model.simulation.timeline import Obstacle, ObstacleKind, Timeline
 
@@ -52,7 +53,7 @@ def find_drain_flags(pods: Sequence[SimulatedPod]) -> list[DrainFlag]:
 
     Source: Kubernetes documentation, "kubectl drain".
     """
-    evicted = [pod for pod in pods if pod.owner.kind not in ("DaemonSet", "Node")]
+    evicted = [pod for pod in pods if pod.owner.kind not in NODE_BOUND_KINDS]
     pods_by_flag = {
         "--force": [pod for pod in evicted if pod.owner.kind == "Pod"],
         "--delete-emptydir-data": [pod for pod in evicted if _has_empty_dir(pod)],

@@ -12,12 +12,13 @@ from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.control_plane import ETCD
 from evenkeel.model.impact.prediction.targets import ALL_POOLS
 from evenkeel.model.scheduling.state import NodeInfo
+from evenkeel.model.simulation.builders.pods import NODE_BOUND_KINDS
 from evenkeel.model.simulation.model import Cluster, SimulatedPod
 from evenkeel.model.simulation.registry import controller_for
 from evenkeel.model.simulation.timeline import Timeline
 from evenkeel.model.simulation.upgrades import pools
 
-MAX_OVERDUE_S = 60.0  # after the end of its grace period, a pod counts as stuck
+MAX_OVERDUE_S = 60.0  # a pod counts as stuck if it still exists this long after its grace period
 
 
 def unread_objects(scenario: Scenario, cluster: Cluster, snapshot: Snapshot) -> Iterator[str]:
@@ -74,7 +75,10 @@ def stuck_pods(nodes: Collection[str], snapshot: Snapshot) -> Iterator[str]:
         if (overdue_s := snapshot.age_s(pod.metadata.deletion_timestamp)) is not None
         and (pod.metadata.finalizers or overdue_s > MAX_OVERDUE_S)
         and pod.spec.node_name in nodes
-        and not (pod.controller and pod.controller.kind in ("DaemonSet", "Node"))
+        and not (pod.controller and pod.controller.kind in NODE_BOUND_KINDS)
     ]
     if names:
-        yield f"a drain waits for pods that may be stuck in Terminating: {join_truncated(sorted(names))}"
+        yield (
+            f"a drain waits for pods that may be stuck in Terminating: {join_truncated(sorted(names))}; "
+            "check their finalizers and their nodes first"
+        )

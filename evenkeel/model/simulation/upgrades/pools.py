@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -13,14 +13,14 @@ from evenkeel.base.extensions import collect
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.wording import join_truncated
 from evenkeel.kube.node_matching import required_label_keys
-from evenkeel.kube.objects.networking import Service
+from evenkeel.model.dependencies.inventory import is_exposed
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation import node_templates
 from evenkeel.model.simulation.model import Cluster, Owner
 from evenkeel.model.simulation.timings import FAST_NODE_PROVISIONING_S, NODE_PROVISIONING_S
 from evenkeel.model.simulation.upgrades import providers
 from evenkeel.model.simulation.upgrades.providers import one_at_a_time
-from evenkeel.model.simulation.upgrades.strategy import Caveat, Pool, Provider, Strategy
+from evenkeel.model.simulation.upgrades.strategy import Caveat, Pool, Provider, Strategy, owner_names
 
 PROVIDERS: Sequence[Provider] = sorted(collect(providers, "PROVIDER"), key=lambda provider: provider.rank)
 
@@ -46,13 +46,16 @@ def _strategy(provider: Provider, pool: Pool, cluster: Cluster) -> Strategy:
 
 
 def _with_label_checks(strategy: Strategy, pool: Pool, cluster: Cluster) -> Strategy:
-    """Add a caveat for each needed label that new nodes may lack, and an assumption for each that nothing states."""
+    """Return the strategy with a caveat for each label that new nodes may lack, and an assumption if unverified."""
     resource = cluster.karpenter_pools.get(pool.name)
     stated = pool.settings.labels if resource is None else node_templates.stated_labels(resource.spec)
     caveats, assumed = list(strategy.caveats), list(strategy.assumed)
     for key, owners in _needed_labels(pool).items():
         if node_templates.may_lose_label(key, pool.nodes, stated):
-            text = f"node pool {pool.name} may not give new nodes the label {key}, needed by {_names(owners)}"
+            text = (
+                f"new nodes of pool {pool.name} may lack the label {key} that {owner_names(owners)} asks for; "
+                "set it in the pool's configuration, or select another label"
+            )
             caveats.append(Caveat(text, owners))
         elif stated is None and not node_templates.is_system_label(key, pool.nodes):
             assumed.append(f"node pool {pool.name} gives new nodes the label {key}")
@@ -60,7 +63,7 @@ def _with_label_checks(strategy: Strategy, pool: Pool, cluster: Cluster) -> Stra
 
 
 def _needed_labels(pool: Pool) -> dict[str, frozenset[Owner]]:
-    """Return the keys of the labels of the pool's nodes that its pods ask for, in order, with the pods' owners."""
+    """Return, by label key, the owners whose pods select that label of the pool's nodes. The keys are sorted."""
     present = {key for node in pool.nodes for key in node.labels}
     owners: dict[str, set[Owner]] = defaultdict(set)
     for pod in pool.evictable_pods:
@@ -75,18 +78,13 @@ def _exposed_daemon_sets(pool: Pool, cluster: Cluster) -> Iterator[Caveat]:
     entry_points = {link.target for link in cluster.links if link.edge.external_only}
     for backend in cluster.backends:
         pods = [pod for pod in backend.pods if pod.owner.kind == "DaemonSet" and pod.node in nodes]
-        is_exposed = backend in entry_points or any(map(_is_exposed, backend.services))
-        if owners := frozenset(pod.owner for pod in pods if is_exposed or pod.lifecycle.is_balancer_target):
-            text = f"the load balancer of {_names(owners)} may use a node of pool {pool.name} until it is deleted"
+        is_entry_point = backend in entry_points or any(map(is_exposed, backend.services))
+        if owners := frozenset(pod.owner for pod in pods if is_entry_point or pod.lifecycle.is_balancer_target):
+            text = (
+                f"a load balancer may still send requests to {owner_names(owners)} on a node of pool {pool.name} "
+                "while that node is deleted; measure it with `evenkeel prove --during`"
+            )
             yield Caveat(text, owners)
-
-
-def _is_exposed(service: Service) -> bool:
-    return service.spec.type in ("LoadBalancer", "NodePort") or bool(service.spec.external_ips)
-
-
-def _names(owners: Iterable[Owner]) -> str:
-    return join_truncated(sorted(owner.reference for owner in owners))
 
 
 def _pool_of(node: NodeInfo) -> tuple[Provider, str]:

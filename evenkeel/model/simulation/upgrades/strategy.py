@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, NamedTuple, Self, TypeVar
 
 from evenkeel.base.profile.node_pools import NodePool
+from evenkeel.base.wording import join_truncated
 from evenkeel.kube.quantities import resolve_int_or_percent
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation import cloud
@@ -24,6 +25,11 @@ class Caveat(NamedTuple):
 
     text: str
     owners: frozenset[Owner] = frozenset()
+
+
+def owner_names(owners: Iterable[Owner]) -> str:
+    """Return the first few of the owners' names, sorted, for the text of a caveat."""
+    return join_truncated(sorted(owner.reference for owner in owners))
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -13,7 +13,7 @@ from evenkeel.kube import unstructured
 from evenkeel.kube.node_matching import CORDON_TAINT, tolerates
 from evenkeel.model.simulation.model import Cluster
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline
-from evenkeel.model.simulation.upgrades.strategy import Caveat, Pool, Provider, Strategy
+from evenkeel.model.simulation.upgrades.strategy import Caveat, Pool, Provider, Strategy, owner_names
 from evenkeel.model.simulation.upgrades.surge import Surge
 
 SOURCE = 'EKS documentation, "Understand each phase of node updates"'
@@ -48,8 +48,7 @@ def _strategy(pool: Pool, _: Cluster) -> Strategy:
 def _returning_pods(pool: Pool) -> tuple[Caveat, ...]:
     """Return a caveat if pods tolerate a cordon. They may return to their drained node, and then the update fails."""
     owners = frozenset(pod.owner for pod in pool.evictable_pods if tolerates(pod.info.spec.tolerations, CORDON_TAINT))
-    names = join_truncated(sorted(owner.reference for owner in owners))
-    text = f"{names} tolerates a cordon, and EKS fails the update if a pod returns to its drained node"
+    text = f"{owner_names(owners)} tolerates a cordon, and EKS fails the update if a pod returns to its drained node"
     return (Caveat(text, owners),) if owners else ()
 
 

@@ -198,7 +198,7 @@ class Drift(Replacement):
     def _why_no_replacement(self, simulation: Simulation, node: NodeInfo, pod: SimulatedPod) -> str:
         if not self.is_ready:
             return f"NodePool {self.pool} is not Ready"
-        if not cloud.pool_can_grow(simulation, node, [each for each in self.nodes if each.removed]):
+        if not cloud.pool_can_grow(simulation, node, (each for each in self.nodes if each.removed)):
             return f"NodePool {self.pool} is at its limits"
         if not scheduler.is_allowed_on(pod.replacement_info, self.successors[node], simulation.state):
             return f"the labels or taints of new nodes in NodePool {self.pool} exclude a pod"
@@ -326,9 +326,9 @@ def _caveats(pool: Pool, spec: Mapping[str, Any], grace_periods: int) -> Iterato
         yield Caveat(f"{name} requires another {join_truncated(keys)} than its nodes have", everyone)
     scheduled = [budget for budget in unstructured.mappings(spec, "disruption.budgets") if "schedule" in budget]
     if not all(schedules.is_valid(unstructured.text(budget, "schedule")) for budget in scheduled):
-        yield Caveat(f"{name} has a budget with an invalid schedule, and Karpenter then replaces no node")
+        yield Caveat(f"{name} has a budget with an invalid schedule, so Karpenter replaces no node; correct it")
     elif not schedules.leave_a_pause([each for each in scheduled if _allowed(pool, [each], "Drifted") == 0]):
-        yield Caveat(f"the scheduled budgets of {name} may never let Karpenter replace a node")
+        yield Caveat(f"{name} seems to have a scheduled budget of 0 at all times; pause it for the upgrade")
     if "replicas" in spec:
         yield Caveat(f"{name} is static, and Karpenter replaces such nodes in another way", everyone)
 
