@@ -11,6 +11,7 @@ The tests are skipped unless pytest gets `--allow-disruption` and a cluster.
 
 from __future__ import annotations
 
+import math
 import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
@@ -45,6 +46,7 @@ class RequestStats:
 
     name: str
     requests: int
+    """How many were sent between the injection and the end of the rollback, or the last failure if that is later."""
     failed: int
     max_outage_s: float
     """An upper bound of its longest outage. It includes times in which no such request was sent."""
@@ -112,11 +114,17 @@ class Chaos:
             host: The host for the locustfile.
             users: The number of its users.
             spawn_rate: The users that start each second.
-            max_outage_s: The longest outage allowed for each of its requests.
+            max_outage_s: The longest outage allowed for the application's probes and for each request of the
+                locustfile. The default is the policy's limit, also where the tier need not survive this fault.
+
+        Raises:
+            ValueError: `max_outage_s` is negative or not finite.
         """
         __tracebackhide__ = True
         from evenkeel.cli.chaos_text import result_text
 
+        if max_outage_s is not None and not 0 <= max_outage_s < math.inf:
+            raise ValueError(f"max_outage_s={max_outage_s} is not a limit: give a finite number of seconds, at least 0")
         arguments = {
             "app": app,
             "edges": edges,
@@ -124,14 +132,14 @@ class Chaos:
             "locust_host": host,
             "locust_users": users,
             "locust_spawn_rate": spawn_rate,
-            "locust_max_outage_s": max_outage_s,
+            "max_outage_s": max_outage_s,
         }
         given = {name: value for name, value in arguments.items() if value is not None}
         settings = self._settings
         if not (locustfile or settings.locustfile or settings.load_profile().traffic.locustfile):
             # These options are for the tests that have a locustfile.
             settings = replace(settings, locust_host="", locust_users=0, locust_spawn_rate=0.0)
-        settings = replace(settings, **given)
+        settings = replace(settings, must_survive=True, **given)
         result = self._run(fault, target, settings)
         if result.verdict != Verdict.PASS:
             headline = f"{settings.app} {_HEADLINES[result.verdict]} {result.name}"
@@ -143,20 +151,11 @@ class Chaos:
         """Run the fault and record its result for the reports. A signal ends the session afterwards."""
         __tracebackhide__ = True
         from evenkeel.chaos import interrupt, runner
-        from evenkeel.chaos.outage_limit import application_limit
         from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
-        from evenkeel.chaos.traffic.locustfile import configured
 
         fault_id = runner.find_experiment(fault)[1].id
         if not target and fault_id == ZONE_FAULT:
             target = runner.busiest_target(fault, settings)
-        profile = settings.load_profile()
-        traffic = configured(settings, profile)
-        if traffic is not None and traffic.max_outage_s is None:
-            # A fault that is meant to cause an outage would set no limit, but this test claims that there is none.
-            limit_s = application_limit(profile, fault_id, str(settings.applications[0])).seconds
-            limit_s = profile.budget(fault_id, "app") if limit_s is None else limit_s
-            settings = replace(settings, locust_max_outage_s=limit_s)
         with interrupt.track_signals() as was_interrupted:
             result = runner.run(fault, settings, target)
             self._request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))

@@ -23,6 +23,7 @@ from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.node_replacement import VictimNodes
 from evenkeel.chaos.observing.observer import Observer
 from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.outage_limit import ClientLimits, ServiceClasses
 from evenkeel.chaos.prober.prober import Prober
 from evenkeel.chaos.result import Check, timestamp
 from evenkeel.chaos.safety.guard import GuardError
@@ -103,6 +104,7 @@ class ExperimentRun(msgspec.Struct):
 
     session: SafetySession | None = None
     profile_probes: ProfileProbes = msgspec.field(default_factory=ProfileProbes)  # the policy's probes
+    service_classes: ServiceClasses = {}  # read in preflight, because the fault may take the API down
     prober: Prober | None = None
     clients: list[Client] = []  # the probe pods inside the cluster
     unprobed_reasons: list[str] = []  # what is not measured from inside, and why
@@ -120,6 +122,12 @@ class ExperimentRun(msgspec.Struct):
     def tests_control_plane(self) -> bool:
         """Whether the control plane is the subject of the experiment."""
         return self.experiment.target in self.fault.control_plane_targets
+
+    @property
+    def limits(self) -> ClientLimits:
+        """The longest outages that the probes and the locustfile's requests may have."""
+        stopped = self.fault.disruption.stopped_probes
+        return ClientLimits(self.profile, self.settings, self.fault.id, stopped, self.service_classes)
 
     @property
     def samples_path(self) -> Path:

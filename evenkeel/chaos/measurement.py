@@ -10,9 +10,8 @@ from msgspec.structs import replace
 from evenkeel.chaos import access
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.observing.poll_history import NEVER
-from evenkeel.chaos.outage_limit import OutageLimit, application_limit
 from evenkeel.chaos.prober import config
-from evenkeel.chaos.prober.config import LONG_TIMEOUT, OBSERVED_ONLY_KINDS, REFERENCE
+from evenkeel.chaos.prober.config import LONG_TIMEOUT, REFERENCE
 from evenkeel.chaos.prober.latency import latency_quantiles, timeline
 from evenkeel.chaos.prober.outage import (
     NO_ACCESS_REASONS,
@@ -27,6 +26,7 @@ from evenkeel.chaos.prober.outage import (
 from evenkeel.chaos.prober.partial import PartialOutage, longest_partial_outage
 from evenkeel.chaos.prober.sample import Recording, Sample
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, ProbeGap, Target, Verdict, Window
+from evenkeel.model.impact.outage_limit import OutageLimit
 
 ONGOING_OUTAGE_TOLERANCE_S = (
     1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
@@ -86,26 +86,18 @@ def targets(run: ExperimentRun, recording: Recording, file: Path) -> list[Target
     return results
 
 
-def _limit(run: ExperimentRun, target: config.Target) -> OutageLimit:
-    fault, kind = run.fault, target.kind
-    if kind in OBSERVED_ONLY_KINDS or kind in fault.disruption.stopped_probes:
-        return OutageLimit(None, "")
-    if kind == "app" and run.profile.tiers:
-        return application_limit(run.profile, fault.id, target.application or run.context.app, target.service)
-    return OutageLimit(run.profile.budget(fault.id, kind), run.profile.budget_by_default(fault.id, kind))
-
-
 def _target(
     run: ExperimentRun, file: Path, target: config.Target, samples: Sequence[Sample], measured: Outage
 ) -> Target:
+    is_overridden = run.settings.max_outage_s is not None and target.application in run.service_classes
     evaluated = evaluate_outage(
         target,
         measured,
-        _limit(run, target),
+        run.limits.of_probe(target),
         run.clock.format_timestamp,
         stops=target.kind in run.fault.disruption.stopped_probes,
         cut_short=_cut_short(run, target, samples, measured),
-        share_is_limited="failed-percent" in run.profile.budgets.get(run.fault.id, {}),
+        share_is_limited=not is_overridden and "failed-percent" in run.profile.budgets.get(run.fault.id, {}),
     )
     return replace(
         evaluated,

@@ -23,6 +23,11 @@ def check_options(settings: Settings) -> None:
         config_check.check(settings.load_profile(), settings.prometheus_url, settings.grafana_url, client)
 
 
+def named_url(settings: Settings, profile: Profile) -> str:
+    """Return the URL of the Prometheus that the user named, if any. Nothing passes while it can't be queried."""
+    return settings.prometheus_url or profile.prometheus.url
+
+
 def prometheus_for(
     settings: Settings, profile: Profile, cluster: Cluster, timeout_s: float = TIMEOUT_S
 ) -> Prometheus | None:
@@ -34,7 +39,7 @@ def prometheus_for(
     Raises:
         PrometheusError: The URL is invalid, or a certificate, a secret or the kubeconfig can't be read.
     """
-    url = settings.prometheus_url or profile.prometheus.url or cluster.external_urls().prometheus
+    url = named_url(settings, profile) or cluster.external_urls().prometheus
     if not url:
         return None
     try:

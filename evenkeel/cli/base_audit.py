@@ -21,7 +21,6 @@ from evenkeel.base.inputs.limits import LimitError
 from evenkeel.base.profile import ProfileError
 from evenkeel.base.result.base_comparison import BaseComparison, EnvironmentComparison
 from evenkeel.base.result.cell_comparison import Direction
-from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.verdict import (
     EXIT_BAD_INPUT,
     EXIT_INTERNAL_ERROR,
@@ -59,7 +58,7 @@ def run(
             runs.write_atomically(run_dir / "changes.md", base_text.markdown(result).encode())
     _print(result, output)
     evaluated = any(each.workloads for each in result.environments if each.gates)
-    return exit_code_for(failed=result.verdict is Verdict.FAIL, evaluated=evaluated)
+    return exit_code_for([result.verdict], if_unknown=0, evaluated=evaluated)
 
 
 def compare(

@@ -53,7 +53,7 @@ def run_faults(
 ) -> None:
     """Run experiments in sequence.
 
-    Exit codes: 1 an experiment failed, 2 interrupted, 5 none was evaluated.
+    Exit codes: 1 an experiment failed, 2 interrupted, 5 one is unknown or none applies.
     """
     from evenkeel.chaos import interrupt, labelled_system, runner
     from evenkeel.cli.chaos_text import plan_text, result_text

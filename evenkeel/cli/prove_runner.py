@@ -146,7 +146,7 @@ def exit_status(
         if result.verdict == FAIL and not prove_text.has_weakness(result)
     ]
     omission = untested_reason(untested, named=named) or _no_verdict_reason(findings)
-    code = exit_code_for(failed=bool(failures), evaluated=not omission, interrupted=interrupted)
+    code = exit_code_for(findings.verdicts, evaluated=not omission, interrupted=interrupted)
     reasons = {
         EXIT_INTERRUPTED: "interrupted; the report has what was measured until then",
         EXIT_FAILED: "; ".join(dict.fromkeys(failures)),
@@ -175,7 +175,7 @@ def _failure(result: Result, findings: Findings) -> str:
         return f"{scenario}: the estimate was refuted"
     if result.stop_reason:
         return f"{scenario}: a stop condition ended the fault"
-    if any(target.verdict == FAIL for target in result.targets):
+    if any(each.verdict == FAIL for each in outcomes) or any(each.verdict == FAIL for each in result.targets):
         return f"{scenario}: an outage was longer than the policy allows"
     checks = dict.fromkeys(check.name for check in result.checks if check.affects_verdict and check.verdict == FAIL)
     return f"{scenario}: " + (

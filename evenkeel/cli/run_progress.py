@@ -11,6 +11,7 @@ import pytest
 from evenkeel.audit.control import LAYERS, get_control
 from evenkeel.audit.plugin import CONTROL_PROPERTY, READ_ONLY_LAYER_COUNT
 from evenkeel.base.result.model import Verdict
+from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import without_ci_commands
 from evenkeel.cli.suite_runner import SessionWatcher
 from evenkeel.report import wording
@@ -39,7 +40,7 @@ class Progress(SessionWatcher):
         if control is None or control.layer not in _DISRUPTIVE_LAYERS:
             return
         if not self._is_disrupting and self._audited:
-            verdict = min(map(Verdict, self._audited), key=wording.VERDICTS.index)
+            verdict = merge(map(Verdict, self._audited))
             failed = f"{self._audited[Verdict.FAIL]:,} failed, {self._audited[Verdict.UNKNOWN]:,} unknown"
             label = Verdict.PASS if verdict in (Verdict.ADVICE, Verdict.WAIVED) else verdict
             self._print(label, f"Audit of {wording.count(self._audited.total(), 'control')}: {failed}")

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from evenkeel.base.result.verdict import exit_code_for
+from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_NOTHING_EVALUATED, exit_code_for
 from evenkeel.cli import options
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_stderr, wrap_to_terminal
 from evenkeel.kube.snapshot import gc_pause
@@ -82,7 +82,6 @@ def simulate(
     """
     from evenkeel.audit.opening import InputError, InputOptions, open_input
     from evenkeel.audit.violations import accept_rows
-    from evenkeel.base.result.base_types import Verdict
     from evenkeel.cli.environments import EnvironmentReader
     from evenkeel.kube.snapshot.snapshot import Unreadable
     from evenkeel.model.impact.prediction.predict import predict
@@ -124,9 +123,8 @@ def simulate(
         print_json(prediction)
     else:
         typer.echo(wrap_to_terminal(simulate_text.render(prediction, show_all=show_all)))
-    failed = prediction.verdict is Verdict.FAIL or (strict_verdicts and prediction.verdict is Verdict.UNKNOWN)
-    is_undecided = prediction.upgrade is not None and prediction.verdict is Verdict.UNKNOWN and not failed
-    raise typer.Exit(exit_code_for(failed=failed, evaluated=not is_undecided))
+    undecided = 0 if prediction.upgrade is None else EXIT_NOTHING_EVALUATED  # 0 would be a go for the upgrade
+    raise typer.Exit(exit_code_for([prediction.verdict], if_unknown=EXIT_FAILED if strict_verdicts else undecided))
 
 
 def _read_pool_settings(file: Path) -> dict[str, NodePool]:

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result import model
 from evenkeel.base.result.measurement import with_measurements, worst_measurement
-from evenkeel.base.result.verdict import EXIT_INTERNAL_ERROR, exit_code_for
+from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, exit_code_for
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.prober.prober import ProberError
 from evenkeel.chaos.prove import recording
@@ -57,7 +57,7 @@ def execute(service: str, settings: Settings, command: str, seconds: float, *, p
                     for name in (SAMPLES_FILE, POD_SAMPLES_FILE):
                         (writer.directory / name).unlink(missing_ok=True)
                     writer.run.problems.append(str(error))
-                    writer.finish(model.State.FINISHED, exit_code_for(failed=False, bad_input=True))
+                    writer.finish(model.State.FINISHED, EXIT_BAD_INPUT)
                     raise
             _announce(observer)
             with _showing_news(observer):
@@ -142,7 +142,7 @@ def exit_status(experiments: Sequence[Result], *, interrupted: bool) -> tuple[in
     if late:
         failures.append(f"an outage of {join_truncated(list(late), MAX_NAMES)} was longer than the policy allows")
     doubts = list(dict.fromkeys(each.reason for each in experiments if each.verdict is UNKNOWN))
-    code = exit_code_for(failed=bool(failures), evaluated=not doubts, interrupted=interrupted)
+    code = exit_code_for([each.verdict for each in experiments], interrupted=interrupted)
     stop = ["interrupted; the report has what was measured until then"] if interrupted else []
     return code, "; ".join([*failures, *stop]) or join_truncated(doubts, 2, "; ")
 

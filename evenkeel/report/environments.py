@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from evenkeel.base.result.matrix import Row
 from evenkeel.base.result.model import Control, Finding, Run, State, Verdict
+from evenkeel.base.result.verdict import VERDICTS, merge
 from evenkeel.base.wording import join_truncated, one_line
 from evenkeel.report import matrix, service_counts, wording
 
@@ -38,7 +39,7 @@ def overall_verdict(runs: Sequence[Run]) -> Verdict:
     verdicts = [run.summary.verdict for run in runs if run.cluster.gates]
     if not verdicts or any(run.state is not State.FINISHED for run in runs):  # later ones were not audited
         verdicts.append(Verdict.UNKNOWN)
-    return min(verdicts, key=wording.VERDICTS.index)
+    return merge(verdicts)
 
 
 def is_production(run: Run) -> bool:
@@ -70,7 +71,7 @@ def worst_first(runs: Iterable[Run]) -> list[Run]:
         certain = sum(cell.is_outage and not cell.possible for cell in failing)
         is_urgent = bool(down or failing) and is_production(run)
         precedence = (run.cluster.gates, has_evaluated_services(run), run.cluster.has_destination, is_urgent)
-        verdict = wording.VERDICTS.index(run.summary.verdict)
+        verdict = VERDICTS.index(run.summary.verdict)
         return *(not each for each in precedence), -down, -certain, -len(failing), verdict
 
     return sorted(runs, key=rank)

@@ -9,8 +9,7 @@ import msgspec
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.result.measurement import with_measurements
 from evenkeel.base.result.model import Control, Experiment, Run, State
-from evenkeel.base.result.verdict import exit_code_of_parts, summarize
-from evenkeel.report.wording import VERDICTS
+from evenkeel.base.result.verdict import VERDICTS, exit_code_of_parts, summarize
 
 
 class JoinError(Exception):

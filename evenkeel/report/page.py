@@ -13,6 +13,7 @@ from markupsafe import Markup, escape
 from evenkeel.base.installation import content
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.probe_summary import describe_probes
+from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.report import axis, coverage, matrix, matrix_notes, scopes, wording
 
 TEMPLATES = content.folder("reports") / "templates"
@@ -94,7 +95,7 @@ def environment() -> jinja2.Environment:
         "axis": axis.Linear,
         "position_markers": axis.position_markers,
         "ticks": axis.ticks,
-        "verdicts": wording.VERDICTS,
+        "verdicts": VERDICTS,
     }
     return jinja
 

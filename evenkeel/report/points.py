@@ -11,8 +11,8 @@ from msgspec import Struct, structs
 
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.base.result.model import Control, Experiment, Finding, Run, Verdict
+from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.report import comparison, matrix
-from evenkeel.report.wording import VERDICTS
 
 DOWN_NOW_SCENARIO = "now"  # a pseudo-scenario: whether the service is down without any disruption
 

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from evenkeel.base.result.coverage import Coverage
 from evenkeel.base.result.matrix import Matrix, Row, WhatIf
 from evenkeel.base.result.model import Cluster, Control, Finding, Run, Summary, Verdict, VerdictCounts
+from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.report import environments
-from evenkeel.report.wording import VERDICTS
 
 _Fact = TypeVar("_Fact", Finding, Row)
 _NOT_IN_GATE = "it was evaluated only in environments that do not gate"

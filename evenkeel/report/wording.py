@@ -25,6 +25,7 @@ from evenkeel.base.result.model import (
 )
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.base.wording import INLINE_CODE as INLINE_CODE
 from evenkeel.base.wording import join_truncated
 from evenkeel.base.wording import one_line as one_line
@@ -41,7 +42,6 @@ LAYERS = {
     TESTS_LAYER: "pytest",
 }
 SEVERITIES = ("critical", "high", "medium", "low", "info")
-VERDICTS = (Verdict.FAIL, Verdict.UNKNOWN, Verdict.WAIVED, Verdict.ADVICE, Verdict.PASS, Verdict.NOT_APPLICABLE)
 
 
 def verdict_label(verdict: Verdict) -> str:

@@ -2,23 +2,43 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
 
-from evenkeel.base.result.verdict import exit_code_for, exit_code_of_parts, worst_exit_code
+from evenkeel.base.result.model import Verdict
+from evenkeel.base.result.verdict import exit_code_for, exit_code_of_parts, merge, worst_exit_code
 
 
 @pytest.mark.parametrize(
-    ("outcome", "code"),
+    ("verdicts", "merged", "code"),
     [
-        ({"failed": False}, 0),
-        ({"failed": False, "evaluated": False}, 5),
-        ({"failed": True, "evaluated": False}, 1),
-        ({"failed": True, "bad_input": True}, 4),
-        ({"failed": True, "bad_input": True, "interrupted": True}, 2),
+        ("", "not-applicable", 5),
+        ("not-applicable pass", "pass", 0),
+        ("pass advice", "advice", 0),
+        ("advice waived", "waived", 0),
+        ("pass waived unknown", "unknown", 5),
+        ("pass unknown fail", "fail", 1),
     ],
 )
-def test_an_incomplete_result_outranks_a_failure(outcome: dict[str, bool], code: int) -> None:
-    assert exit_code_for(**outcome) == code
+def test_the_worst_verdict_decides_in_any_order(verdicts: str, merged: str, code: int) -> None:
+    parts = [Verdict(each) for each in verdicts.split()]
+    assert merge(parts) == merge(reversed(parts)) == merged
+    assert exit_code_for(parts) == code
+
+
+@pytest.mark.parametrize(
+    ("verdict", "outcome", "code"),
+    [
+        (Verdict.UNKNOWN, {"if_unknown": 0}, 0),
+        (Verdict.PASS, {"evaluated": False}, 5),
+        (Verdict.FAIL, {"evaluated": False}, 1),
+        (Verdict.FAIL, {"bad_input": True}, 4),
+        (Verdict.FAIL, {"bad_input": True, "interrupted": True}, 2),
+    ],
+)
+def test_an_incomplete_result_outranks_a_failure(verdict: Verdict, outcome: dict[str, Any], code: int) -> None:
+    assert exit_code_for([verdict], **outcome) == code
 
 
 @pytest.mark.parametrize("code", [1, 2, 3, 4, 137, -9])

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import Any, cast
 
 import msgspec
@@ -15,6 +16,7 @@ from evenkeel.chaos.corroboration.corroborate import agreement, recovery
 from evenkeel.chaos.corroboration.query_period import QueryPeriod
 from evenkeel.chaos.result import PrometheusObservation, Target
 from evenkeel.chaos.settings import Settings
+from evenkeel.kube.clusters.cluster import ExternalUrls
 from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.kube.prometheus.series import Series
 
@@ -213,9 +215,17 @@ def test_recovery_check_fails_on_a_failed_query_result_but_not_on_an_unknown_one
     assert (inconclusive.verdict, inconclusive.affects_verdict) == ("not-applicable", False)
 
 
-def test_unreachable_prometheus_is_reported_and_does_not_affect_the_verdict(settings: Settings) -> None:
-    result = runner.run("pod-kill", msgspec.structs.replace(settings, prometheus_url="http://127.0.0.1:1"))
-    assert "rometheus" not in result.reason
+@pytest.mark.parametrize(("named_by", "verdict"), [("option", "unknown"), ("policy", "unknown"), ("provider", "pass")])
+def test_an_unreachable_prometheus_prevents_a_pass_if_the_user_named_it(
+    settings: Settings, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, named_by: str, verdict: str
+) -> None:
+    urls = {"option": "", "policy": "", "provider": "", named_by: "http://127.0.0.1:1"}
+    policy = tmp_path / "policy.yaml"
+    policy.write_text(f"extends: kubeadm\ninside: []\nprometheus: {{url: '{urls['policy']}'}}\n")
+    provided = ExternalUrls(prometheus=urls["provider"])
+    monkeypatch.setattr(type(settings.open_cluster()), "external_urls", lambda _: provided)
+    settings = msgspec.structs.replace(settings, profile="", policy=str(policy), prometheus_url=urls["option"])
+    result = runner.run("pod-kill", settings)
     assert "no response from Prometheus at http://127.0.0.1:1" in result.corroboration.reason
-    [recovery_check] = [check for check in result.checks if check.name == "prometheus-recovery"]
-    assert (recovery_check.verdict, recovery_check.affects_verdict) == ("not-applicable", False)
+    [check] = [check for check in result.checks if check.name == "prometheus-recovery"]
+    assert (check.verdict, result.verdict) == ("unknown", verdict)

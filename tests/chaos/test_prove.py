@@ -81,12 +81,28 @@ def test_a_fault_is_rolled_back_in_time_for_the_limit() -> None:
 def test_a_refuted_estimate_fails_the_report_and_explains_the_exit_code() -> None:
     result = experiment(target(129))
     assert exit_status(findings_of(result), [], named=True) == (1, "node: the estimate was refuted")
-    assert result.verdict is Verdict.FAIL
+    assert findings_of(result).experiments[0].verdict is Verdict.FAIL
 
 
 def test_a_confirmed_estimate_over_its_limit_explains_the_exit_code() -> None:
     failed = experiment(target(50, 1 / 3, verdict=Verdict.FAIL), verdict=Verdict.FAIL)
     assert exit_status(findings_of(failed), [], named=True) == (1, "node: an outage was longer than the policy allows")
+
+
+@pytest.mark.parametrize("planned", [NODE_FAILURE.subjects, ()], ids=["planned", "bystander"])
+@pytest.mark.parametrize(("allowed_s", "fails"), [(2, True), (4.5, False)])
+def test_a_cell_over_its_limit_fails_although_its_estimate_is_confirmed(
+    planned: tuple[Subject, ...], allowed_s: float, fails: bool
+) -> None:
+    estimate = Cell(scenario=Scenario.NODE, fault="F-04", effect=Effect.OUT, seconds=4, allowed_s=allowed_s)
+    result = experiment(target(4, budget_s=5))
+    findings = Findings()
+    findings.add_cells(
+        application(service("shop/cart", estimate)), PlannedFault(Scenario.NODE, ("a",), planned), result
+    )
+    assert set(findings.verdicts) == {Verdict.FAIL if fails else Verdict.PASS}
+    assert (exit_status(findings, [], named=True)[0] == 1) is fails
+    assert (result.verdict, result.checks) == (Verdict.PASS, [])
 
 
 def test_a_passed_experiment_that_did_not_probe_the_service_proves_nothing() -> None:
@@ -126,10 +142,11 @@ def test_a_weakness_is_named_once_and_fails_its_experiment_and_the_run() -> None
     result = experiment(target(50, 1 / 3))
     findings = findings_of(result)
     weakness = Weakness(WeaknessKind.NO_RECOVERY, "shop/cart", "shop/db", "it still failed")
-    findings.add_weaknesses([replace(weakness, dependency=""), weakness, replace(weakness, dependency="")], result)
+    findings.add_weaknesses([replace(weakness, dependency=""), weakness, replace(weakness, dependency="")])
     summary = prove_text.namespace_summary(findings, [], "", "shop/")
     assert summary.count("No recovery: shop/cart stays broken after") == 1
-    assert (result.verdict, exit_status(findings, [], named=False)) == (Verdict.FAIL, (1, "weaknesses in shop/cart"))
+    assert findings.experiments[0].verdict is findings.cells[0].result.verdict is Verdict.FAIL
+    assert exit_status(findings, [], named=False) == (1, "weaknesses in shop/cart")
 
 
 def test_a_run_that_blocked_no_dependency_does_not_claim_that_there_is_no_weakness() -> None:

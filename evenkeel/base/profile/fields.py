@@ -121,7 +121,7 @@ class Traffic(Section, frozen=True):
     spawn_rate: PositiveFloat = 10
     """The users that start each second."""
     max_outage_s: NonNegativeFloat | None = None
-    """The longest outage of each named request. The default is the fault's recovery objective for `app`."""
+    """The longest outage of each named request. The default is the limit of the application's probes."""
     timeout_s: PositiveFloat = 5
     """A request that takes longer counts as failed."""
     observe_only: tuple[str, ...] = ()

@@ -130,6 +130,11 @@ class Scenario(StrEnum):
 
 LEADER_FAULTS = {Scenario.POD: "F-27", Scenario.NODE: "F-46"}
 """The id of the fault that applies each scenario to the leader of a system, which is the worst case."""
+RELATED_FAULTS = {
+    Scenario.POD: ("F-02", LEADER_FAULTS[Scenario.POD]),
+    Scenario.NODE: ("F-05", LEADER_FAULTS[Scenario.NODE]),
+}
+"""Further faults that are a case of each scenario. Harm from them counts for its cells, also for those of callers."""
 ROLLOUT_KINDS = ("Deployment", "Rollout")
 """The kinds of workloads of which a fault can roll out a test revision."""
 FAULT_KINDS = (*ROLLOUT_KINDS, "StatefulSet", "Cluster")

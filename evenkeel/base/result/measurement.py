@@ -21,6 +21,7 @@ from evenkeel.base.result.impact import (
 )
 from evenkeel.base.result.matrix import (
     LEADER_FAULTS,
+    RELATED_FAULTS,
     Basis,
     Cause,
     Cell,
@@ -40,11 +41,6 @@ LOAD_CHECK = "load-offered"
 """The check that passes if a workload had the load of its estimated overload during an experiment."""
 LOAD_NOT_OFFERED = "the estimate is for a higher load than this fault had; offer it with `prove --locustfile`"
 NOT_PREDICTED = "failed requests in an experiment, for a reason that the estimate did not predict"
-_RELATED_FAULTS = {
-    Scenario.POD: ("F-02", LEADER_FAULTS[Scenario.POD]),
-    Scenario.NODE: ("F-05", LEADER_FAULTS[Scenario.NODE]),
-}
-"""Further faults that are a case of each scenario. Harm from them counts for its cells, also for those of callers."""
 _MILD_VARIANTS = {("F-01", "delete"), ("F-26", "bad"), ("F-26", "rollback")}
 """The variants that are less than their scenario: a graceful deletion, and rollouts that replace no pod."""
 
@@ -298,7 +294,7 @@ def _measures_cell(experiment: Experiment, target: Target, row: Row, cell: Cell)
 
 def _shows_harm(experiment: Experiment, target: Target, row: Row, cell: Cell) -> bool:
     """Return whether requests to the service of `row` failed in some case of the scenario, whichever pods it hit."""
-    faults = (cell.fault, *_RELATED_FAULTS.get(cell.scenario, ()))
+    faults = (cell.fault, *RELATED_FAULTS.get(cell.scenario, ()))
     is_case = (experiment.fault and experiment.fault in faults) or cell.scenario in (experiment.observed or ())
     if not is_case or target.kind != row.probed_as:
         return False

@@ -322,7 +322,7 @@ class Target(Struct, kw_only=True, frozen=True):
     budget_s: Annotated[float | None, Meta(description="longest outage allowed; null: observed, not evaluated")] = None
     verdict: Verdict
     reason: Annotated[str, Meta(description="why it is unknown, or why the default limit was used")] = ""
-    requests: Annotated[int, Meta(ge=0, description="probes with a usable result")] = 0
+    requests: Annotated[int, Meta(ge=0, description="probes with a usable result; `traffic`: during the fault")] = 0
     failed: Annotated[int, Meta(ge=0, description="probes without a successful response before the timeout")] = 0
     longest_outage_s: Annotated[float, Meta(description="the longest window")] = 0.0
     total_outage_s: Annotated[float, Meta(description="all windows together")] = 0.0

@@ -1,4 +1,4 @@
-"""The verdict of a run as a pure function of its record, and the exit code of every command.
+"""How verdicts merge, the verdict of a run as a pure function of its record, and the exit code of every command.
 
 The record already has the policy applied to its facts: cells have their limit, and findings their waiver.
 """
@@ -18,16 +18,34 @@ EXIT_BAD_INPUT = 4
 EXIT_NOTHING_EVALUATED = 5
 _WORST_FIRST = (EXIT_INTERRUPTED, EXIT_INTERNAL_ERROR, EXIT_BAD_INPUT, EXIT_FAILED, EXIT_NOTHING_EVALUATED)
 
+VERDICTS = (Verdict.FAIL, Verdict.UNKNOWN, Verdict.WAIVED, Verdict.ADVICE, Verdict.PASS, Verdict.NOT_APPLICABLE)
+"""All verdicts, the worst first."""
 
-def exit_code_for(*, failed: bool, evaluated: bool = True, interrupted: bool = False, bad_input: bool = False) -> int:
-    """Return the exit code of a command. It is 0 only if it ended, evaluated something and found no failure."""
-    applies = {
-        EXIT_INTERRUPTED: interrupted,
-        EXIT_BAD_INPUT: bad_input,
-        EXIT_FAILED: failed,
-        EXIT_NOTHING_EVALUATED: not evaluated,
+
+def merge(verdicts: Iterable[Verdict]) -> Verdict:
+    """Return the verdict of a whole, which is the worst of its parts. Without parts it is `not-applicable`."""
+    return Verdict(min(verdicts, key=VERDICTS.index, default=Verdict.NOT_APPLICABLE))
+
+
+def exit_code_for(
+    verdicts: Iterable[Verdict],
+    *,
+    if_unknown: int = EXIT_NOTHING_EVALUATED,
+    evaluated: bool = True,
+    interrupted: bool = False,
+    bad_input: bool = False,
+) -> int:
+    """Return the exit code of a command for the merged verdict of its results.
+
+    `if_unknown` is the code for `unknown`, which an audit tolerates. The other arguments only make the code worse.
+    """
+    by_verdict = {
+        Verdict.FAIL: EXIT_FAILED,
+        Verdict.UNKNOWN: if_unknown,
+        Verdict.NOT_APPLICABLE: EXIT_NOTHING_EVALUATED,
     }
-    return worst_exit_code(code for code, is_met in applies.items() if is_met)
+    applies = {EXIT_INTERRUPTED: interrupted, EXIT_BAD_INPUT: bad_input, EXIT_NOTHING_EVALUATED: not evaluated}
+    return worst_exit_code([by_verdict.get(merge(verdicts), 0), *(code for code, is_met in applies.items() if is_met)])
 
 
 def worst_exit_code(codes: Iterable[int]) -> int:
@@ -50,10 +68,10 @@ def decide(run: Run, status: int | None = None) -> Summary:
     """
     controls = VerdictCounts.from_verdicts(control.verdict for control in run.controls)
     experiments = VerdictCounts.from_verdicts(experiment.verdict for experiment in run.experiments)
-    verdict = _verdict(run, controls, experiments)
+    verdict = _verdict(run)
     exit_code = status
     if status in (0, EXIT_FAILED):
-        exit_code = _exit_code(run, failed=status == EXIT_FAILED or verdict is Verdict.FAIL)
+        exit_code = _exit_code(run, [verdict, Verdict.FAIL if status else Verdict.PASS])
     if verdict is Verdict.PASS and exit_code == EXIT_NOTHING_EVALUATED:
         verdict = Verdict.NOT_APPLICABLE
     return Summary(controls=controls, experiments=experiments, verdict=verdict, exit_code=exit_code)
@@ -75,23 +93,23 @@ def summarize(run: Run, status: int | None = None) -> None:
         run.environments = [environment]
 
 
-def _verdict(run: Run, controls: VerdictCounts, experiments: VerdictCounts) -> Verdict:
+def _verdict(run: Run) -> Verdict:
     """Return the worst verdict. A run passes only if it finished, read all input and evaluated something."""
-    if controls.fail or experiments.fail:
-        return Verdict.FAIL
+    verdicts = {control.verdict for control in run.controls} | {experiment.verdict for experiment in run.experiments}
+    if run.plan is not None:
+        verdicts |= {tested.verdict for tested in run.plan.tested}
     covered = (run.coverage is None or run.coverage.complete) and (run.plan is None or run.plan.complete)
-    if run.state is not State.FINISHED or run.problems or not covered or controls.unknown or experiments.unknown:
-        return Verdict.UNKNOWN
-    if controls.passed or experiments.passed or controls.advice:
-        return Verdict.PASS
-    if controls.waived or experiments.waived:
-        return Verdict.WAIVED
-    return Verdict.NOT_APPLICABLE
+    if run.state is not State.FINISHED or run.problems or not covered:
+        verdicts.add(Verdict.UNKNOWN)
+    if verdicts & {Verdict.PASS, Verdict.ADVICE}:  # neither advice nor a waiver keeps such a run from passing
+        verdicts = verdicts - {Verdict.WAIVED, Verdict.ADVICE} | {Verdict.PASS}
+    return merge(verdicts)
 
 
-def _exit_code(run: Run, *, failed: bool) -> int:
+def _exit_code(run: Run, verdicts: Iterable[Verdict]) -> int:
     return exit_code_for(
-        failed=failed or (run.strict and _has_unknowns(run)),
+        verdicts,
+        if_unknown=EXIT_FAILED if run.strict and _has_unknowns(run) else 0,
         evaluated=not _evaluated_nothing(run),
         interrupted=run.state is State.INTERRUPTED,
         bad_input=bool(run.problems) and run.plan is None,  # those of a plan are warnings about the cluster

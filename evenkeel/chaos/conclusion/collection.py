@@ -16,6 +16,7 @@ from evenkeel.chaos.prober.sample import SamplesError
 from evenkeel.chaos.procedure import own_traffic
 from evenkeel.chaos.procedure.preparation import needs_cluster
 from evenkeel.chaos.result import NOT_APPLICABLE, UNKNOWN, Check, Phase, Proof, Result, parse_timestamp
+from evenkeel.chaos.traffic import outages
 
 PHASE_ORDER = ("detected", "acted", "recovered")
 
@@ -68,12 +69,20 @@ def _record(run: ExperimentRun, measured: Result) -> ExperimentRecord:
         interrupted=run.interrupted,
         lost_access=injected and bool(access.describe_lapse(run.context.rest, run.injected)),
         hit_unprobed=bool(measured.unprobed) and _hit_application(run),
+        unmeasured=_unmeasured(run, measured) if run.settings.must_survive else (),
         starvation=measured.starvation,
         stop=_stop(run),
         targets=tuple(measured.targets),
         checks=tuple(measured.checks),
         dependencies=tuple(measured.dependencies),
     )
+
+
+def _unmeasured(run: ExperimentRun, measured: Result) -> tuple[str, ...]:
+    """Return the applications that got no request with a limit. The locustfile's requests count for the first."""
+    limited = [target for target in measured.targets if target.requests and target.budget_s is not None]
+    reached = {run.context.app if target.kind == outages.KIND else target.application for target in limited}
+    return tuple(str(app) for app in run.context.applications if str(app) not in reached)
 
 
 def _stop(run: ExperimentRun) -> Stop | None:

@@ -78,8 +78,8 @@ def _contradicted(outcome: DependencyOutcome, disturbed: Sequence[Target], *, is
     """Return the outcome of an edge whose probes succeeded while these requests of the locustfile failed."""
     worst = max(disturbed, key=lambda target: target.failed)
     evidence = f"{worst.failed} of {worst.requests} requests {worst.name} of the locustfile failed, but no probe did"
-    failed_in_fault = sum(window.failed for window in worst.outage_windows)
-    if is_only_cause and failed_in_fault == worst.failed >= caller_behavior.MIN_FAILURES:
+    failed_before = sum(bucket.failed for bucket in worst.timeline) > worst.failed
+    if is_only_cause and not failed_before and worst.failed >= caller_behavior.MIN_FAILURES:
         recovers = Recovery.UNKNOWN if _fails_last(worst) else outcome.recovers
         evidence += f"; {RECOVERY_TEXTS[recovers]}"
         return replace(outcome, response=Response.FAILS, recovers=recovers, evidence=evidence)

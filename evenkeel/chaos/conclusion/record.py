@@ -28,6 +28,7 @@ class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):
     interrupted: bool = False  # by a signal, so nobody waited for the recovery
     lost_access: bool = False  # the credentials failed for a while after the injection
     hit_unprobed: bool = False  # the fault hit the applications under test, and one of them was not probed
+    unmeasured: tuple[str, ...] = ()  # the applications that must survive, and that no client measured
     starvation: str = ""  # how other work starved the nodes' machine; `targets` and `checks` already allow for it
     stop: Stop | None = None
     targets: tuple[Target, ...] = ()

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
+from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.conclusion.record import ExperimentRecord, Stop
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Target, Verdict, explain
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
 
 
 class Decision(NamedTuple):
@@ -29,6 +33,17 @@ def decide(record: ExperimentRecord) -> Decision:
     if decision.verdict == PASS and record.audit is not None and record.audit.verdict == FAIL:
         return Decision(FAIL, _describe(record.audit))
     return decision
+
+
+def with_checks(result: Result, checks: Sequence[Check]) -> Result:
+    """Return a result that joins an experiment and further checks on it. It has the worst of their verdicts."""
+    counted = [check for check in checks if check.affects_verdict and check.verdict != PASS]
+    verdict = merge([result.verdict, *(check.verdict for check in counted)])
+    reason = result.reason
+    if verdict != result.verdict:
+        cause = next(check.message for check in counted if check.verdict == verdict)
+        reason = cause if result.verdict == PASS else f"{cause}; {reason}"
+    return replace(result, verdict=verdict, reason=reason, checks=[*result.checks, *checks])
 
 
 def stop_check(stop: Stop) -> Check:
@@ -80,6 +95,8 @@ def _uncertain(record: ExperimentRecord) -> Decision | None:
     ]
     if record.hit_unprobed:
         doubts.append("the fault hit an application that was not probed: give it a Service, or pass --app-url")
+    elif record.unmeasured:
+        doubts.append(f"no request was sent to {', '.join(record.unmeasured)}: give it a Service, or pass --app-url")
     if doubts:
         return Decision(UNKNOWN, "; ".join(doubts))
     if not _limited_targets(record):
@@ -101,7 +118,7 @@ def _passed(record: ExperimentRecord) -> Decision:
 def _stopped(measured: Decision, stop: Check) -> Decision:
     """A stopped experiment has the verdict of its stop condition, unless it has failed anyway."""
     reason = stop.message if measured.verdict == PASS else f"{stop.message}; {measured.reason}"
-    return Decision(FAIL if measured.verdict == FAIL else stop.verdict, reason)
+    return Decision(merge([measured.verdict, stop.verdict]), reason)
 
 
 def _limited_targets(record: ExperimentRecord) -> list[Target]:

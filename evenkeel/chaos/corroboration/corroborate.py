@@ -11,7 +11,7 @@ import msgspec
 from evenkeel.chaos.corroboration import errors, recovered, reliability
 from evenkeel.chaos.corroboration.query_period import QueryPeriod
 from evenkeel.chaos.experiment_run import ExperimentRun
-from evenkeel.chaos.monitoring import prometheus_for
+from evenkeel.chaos.monitoring import named_url, prometheus_for
 from evenkeel.chaos.observing.poll_history import NEVER
 from evenkeel.chaos.result import (
     FAIL,
@@ -34,8 +34,15 @@ AGREEMENT_CHECK = "prometheus-agrees"
 MAX_SCRAPE_WAIT_S = 75.0  # the longest wait for scrapes after the recovery; enough for a 30 s scrape interval
 
 
+class UnusableMetricsError(PrometheusError):
+    """Prometheus responds, but its data can't be attributed to this experiment."""
+
+
 def corroborate(run: ExperimentRun, measured: Sequence[Target]) -> tuple[Corroboration, list[Check]]:
-    """Return what Prometheus recorded, and the checks on it. If Prometheus is unavailable, no check fails."""
+    """Return what Prometheus recorded, and the checks on it.
+
+    If it can't be queried, the check is `unknown`. That counts for the verdict if the user named this Prometheus.
+    """
     address = ""
     try:
         prometheus = prometheus_for(run.settings, run.profile, run.context.cluster)
@@ -45,8 +52,12 @@ def corroborate(run: ExperimentRun, measured: Sequence[Target]) -> tuple[Corrobo
         statements = _query(run, prometheus)
     except PrometheusError as error:
         logger.warning("not corroborated: %s", error)
+        responded = isinstance(error, UnusableMetricsError)
         check = Check(
-            name=RECOVERY_CHECK, verdict=NOT_APPLICABLE, message=f"not corroborated: {error}", affects_verdict=False
+            name=RECOVERY_CHECK,
+            verdict=NOT_APPLICABLE if responded else UNKNOWN,
+            message=f"not corroborated: {error}",
+            affects_verdict=not responded and bool(named_url(run.settings, run.profile)),
         )
         return Corroboration(source=address, reason=str(error)), [check]
     kinds = {errors.name(rule): rule.target for rule in run.profile.corroboration.errors}
@@ -120,7 +131,8 @@ def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObserva
     """Query Prometheus two scrapes after the recovery, and retry while samples are missing or show no recovery.
 
     Raises:
-        PrometheusError: A query failed, or the data can't be attributed to this experiment.
+        PrometheusError: A query failed.
+        UnusableMetricsError: The data can't be attributed to this experiment.
     """
     rules = run.profile.corroboration
     started = time.monotonic()
@@ -128,7 +140,7 @@ def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObserva
     try:
         nodes = run.context.nodes()
     except RestError as error:
-        raise PrometheusError(
+        raise UnusableMetricsError(
             f"can't check whether Prometheus at {prometheus.address} monitors this cluster: {error}"
         ) from error
     period = _query_period(run, prometheus, first)
@@ -145,7 +157,7 @@ def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObserva
         timed_out = time.monotonic() - started > min(2 * interval_s + rules.patience_s, MAX_SCRAPE_WAIT_S)
         sample_problem = reliability.sample_problem(period)
         if problem or (sample_problem and timed_out):
-            raise PrometheusError(
+            raise UnusableMetricsError(
                 f"the metrics of {prometheus.address} can't be relied on: {problem or sample_problem}"
             )
         statements = [

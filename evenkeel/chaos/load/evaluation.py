@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from evenkeel.base.result.loads import Load, LoadMetric
+from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import printable
 from evenkeel.chaos.load.recording import END_OF_TIME, ServiceRecording, TimelineMark
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
@@ -95,15 +96,18 @@ class Evaluation:
         self.add_figure(name, message, round(at - start, 2), default_limit, unit="s")
 
 
-def verdict(figures: Sequence[LoadMetric]) -> tuple[Verdict, str]:
-    """Return the overall verdict of the figures that have a limit, and its reason."""
+def verdict(figures: Sequence[LoadMetric], inconclusive_reason: str = "") -> tuple[Verdict, str]:
+    """Return the verdict of the figures that have a limit, and its reason. An inconclusive recording has none."""
     limited = [figure for figure in figures if figure.budget is not None]
-    for worst in (FAIL, UNKNOWN):
-        if reasons := [explain(figure) for figure in limited if figure.verdict == worst]:
-            return worst, "; ".join(reasons)
     if not limited:
         return UNKNOWN, "no figure had a limit"
-    return PASS, f"{len(limited)} of {len(limited)} within their limits"
+    worst = merge(figure.verdict for figure in limited)
+    reason = f"{len(limited)} of {len(limited)} within their limits"
+    if worst != PASS:
+        reason = "; ".join(explain(figure) for figure in limited if figure.verdict == worst)
+    if inconclusive_reason and worst != UNKNOWN:
+        return UNKNOWN, f"{inconclusive_reason} (otherwise: {worst}, {reason})"
+    return worst, reason
 
 
 def explain(figure: LoadMetric) -> str:

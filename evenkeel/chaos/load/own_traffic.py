@@ -12,6 +12,7 @@ from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target, outage_text
 from evenkeel.chaos.traffic import locustfile, objectives, outages
 from evenkeel.chaos.traffic.user_traffic import UserTraffic
+from evenkeel.model.impact.outage_limit import ServiceClass, allowed_outage
 
 
 @contextmanager
@@ -29,7 +30,7 @@ def measured(context: LoadContext, control: str) -> Iterator[list[LoadMetric]]:
     traffic = None
     try:
         if config := locustfile.configured(settings, profile):
-            limit_s = profile.objective(control, "app") if config.max_outage_s is None else config.max_outage_s
+            limit_s = allowed_outage(profile, control, ServiceClass(), override_s=config.max_outage_s).seconds
             traffic = UserTraffic(config, locustfile.default_host(settings), limit_s)
             traffic.wait_for_baseline()
         if configured_objectives is not None:

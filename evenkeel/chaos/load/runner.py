@@ -6,6 +6,7 @@ import secrets
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
+from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -28,7 +29,7 @@ from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, LoadScenario
 from evenkeel.chaos.load.series import to_series
 from evenkeel.chaos.load.traffic import TrafficError
 from evenkeel.chaos.procedure.preparation import not_permitted
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, timestamp
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, UNKNOWN, timestamp
 from evenkeel.chaos.safety import preflight, run_namespace
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.guarded import GuardedRest, guarded
@@ -132,22 +133,22 @@ def _attempt(name_or_control: str, settings: Settings, variant: str) -> tuple[Re
     except (LocustfileError, ObjectiveError) as error:
         result.reason = str(error)
     except NotApplicableError as error:
-        result.verdict = NOT_APPLICABLE
-        result.reason = str(error)
+        result = msgspec.structs.replace(result, verdict=NOT_APPLICABLE, reason=str(error))
     except (
         *(ClusterError, TrafficError, LedgerError, RefusedError, LeaseBusyError),
         *(GuardError, JournalError, RollbackError),
     ) as error:
         result.reason = f"{type(error).__name__.removesuffix('Error')}: {error}"
-    if recording is not None:
-        complete_result(result, scenario, recording, profile, own_figures)
     result.finished = timestamp(time.time())
-    contention = starvation.contention(cpu_usage)
-    if result.verdict != FAIL or contention is None or not contention.starved:
+    if recording is None:
         return result, False
-    result.metrics = [_unless_starved(figure, contention) for figure in result.metrics]
-    result.verdict, result.reason = verdict(result.metrics)
-    return result, result.verdict == UNKNOWN
+    judge = partial(complete_result, result, scenario, recording, profile, own_figures)
+    judged = judge()
+    contention = starvation.contention(cpu_usage)
+    if judged.verdict != FAIL or contention is None or not contention.starved:
+        return judged, False
+    starved = judge(contention)
+    return starved, starved.verdict == UNKNOWN
 
 
 def _unless_starved(figure: LoadMetric, contention: starvation.Contention) -> LoadMetric:
@@ -163,29 +164,31 @@ def complete_result(
     recording: Recording,
     profile: Profile,
     own_figures: Sequence[LoadMetric] = (),
-) -> None:
-    """Add the recording's time series to `result` and, if the scenario ran to its end, its figures and verdict.
+    starved_by: starvation.Contention | None = None,
+) -> Result:
+    """Return `result` with the recording's time series and, if the scenario ran to its end, its figures and verdict.
 
     `own_figures` are those of the user's locustfile and objectives.
     """
     origin = recording.time_origin
     marks = recording.marks
-    result.time_origin = timestamp(time.time() - time.monotonic() + origin)
-    result.series = [to_series(track, origin) for track in recording.tracks]
+    series = [to_series(track, origin) for track in recording.tracks]
     if not result.reason:
         evaluation = Evaluation(scenario.controls[0], profile.budgets)
         scenario.evaluate(recording, evaluation)
         marks = [*marks, *evaluation.marks]
-        result.series[0].latency_target_s = evaluation.latency_target_s
-        result.metrics = [*evaluation.figures, *own_figures]
-        result.verdict, result.reason = verdict(result.metrics)
-        if (reason := recording.inconclusive_reason) and result.verdict in (PASS, FAIL):
-            result.reason = f"{reason} (otherwise: {result.verdict}, {result.reason})"
-            result.verdict = UNKNOWN
-    result.events = [
+        series[0].latency_target_s = evaluation.latency_target_s
+        figures = [*evaluation.figures, *own_figures]
+        if starved_by is not None:
+            figures = [_unless_starved(figure, starved_by) for figure in figures]
+        decided, reason = verdict(figures, recording.inconclusive_reason)
+        result = msgspec.structs.replace(result, metrics=figures, verdict=decided, reason=reason)
+    events = [
         LoadEvent(t_s=round(mark.at - origin, 2), kind=mark.kind, what=mark.what)
         for mark in sorted(marks, key=lambda mark: mark.at)
     ]
+    time_origin = timestamp(time.time() - time.monotonic() + origin)
+    return msgspec.structs.replace(result, time_origin=time_origin, series=series, events=events)
 
 
 @contextmanager

@@ -9,7 +9,7 @@ from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.sampler import Workload
-from evenkeel.chaos.monitoring import prometheus_for
+from evenkeel.chaos.monitoring import named_url, prometheus_for
 from evenkeel.kube.prometheus.client import PrometheusError
 from evenkeel.kube.prometheus.ready_pods import ready_pods
 
@@ -19,6 +19,7 @@ LOOKBACK_S = 120.0  # before the peak, for a few scrapes of a Prometheus with us
 READY_BEFORE = "prometheus_ready_before"
 READY_AT_PEAK = "prometheus_ready_at_peak"
 READY_AFTER = "prometheus_ready_after"
+UNREACHABLE = "named_prometheus_unreachable"
 NOT_CONFIRMED = "no Prometheus with kube-state-metrics or the kubelets' probe metrics confirmed this"
 
 
@@ -33,6 +34,8 @@ def record(context: LoadContext, subject: Workload, peak_start: float) -> None:
         pods = ready_pods(prometheus, subject.namespace, subject.deployment, peak_at - LOOKBACK_S, now)
     except PrometheusError as error:
         logger.warning("the scaling of %s/%s is not confirmed: %s", subject.namespace, subject.deployment, error)
+        if named_url(context.settings, context.profile):
+            context.values[UNREACHABLE] = 1
         return
     if pods is None or not (before := pods.at(peak_at)):
         return
@@ -42,16 +45,21 @@ def record(context: LoadContext, subject: Workload, peak_start: float) -> None:
 
 
 def evaluate_scale_up(recording: Recording, evaluation: Evaluation) -> None:
-    """Add the figure of the Ready pods that Prometheus saw added. Without its data, the figure is informational."""
+    """Add the figure of the Ready pods that Prometheus saw added."""
     _add_change("prometheus-up", READY_BEFORE, READY_AT_PEAK, recording, evaluation)
 
 
 def evaluate_scale_down(recording: Recording, evaluation: Evaluation) -> None:
-    """Add the figure of the Ready pods that Prometheus saw removed. Without its data, the figure is informational."""
+    """Add the figure of the Ready pods that Prometheus saw removed."""
     _add_change("prometheus-down", READY_AT_PEAK, READY_AFTER, recording, evaluation)
 
 
 def _add_change(name: str, from_key: str, to_key: str, recording: Recording, evaluation: Evaluation) -> None:
+    """Without data the figure is informational, unless the user named a Prometheus that could not be queried."""
+    if UNREACHABLE in recording.values:
+        advice = "it could not be queried; check --prometheus-url, or `prometheus` in the policy"
+        evaluation.add_figure(name, "the change that Prometheus saw", None, 1, unit="pod", at_least=True, detail=advice)
+        return
     if from_key not in recording.values:
         evaluation.add_figure(name, NOT_CONFIRMED, None)
         return

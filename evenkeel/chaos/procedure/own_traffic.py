@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from evenkeel.chaos import progress
 from evenkeel.chaos.experiment_run import ExperimentRun
-from evenkeel.chaos.outage_limit import application_limit
 from evenkeel.chaos.result import UNKNOWN, Check, Result
 from evenkeel.chaos.traffic import locustfile, objectives, outages
 from evenkeel.chaos.traffic.user_traffic import UserTraffic
@@ -18,9 +17,7 @@ def start(run: ExperimentRun) -> None:
         ObjectiveError: An objective is not met, or can't be evaluated.
     """
     if traffic := locustfile.configured(run.settings, run.profile):
-        limit_s = traffic.max_outage_s
-        if limit_s is None and "app" not in run.fault.disruption.stopped_probes:
-            limit_s = application_limit(run.profile, run.fault.id, run.context.app).seconds
+        limit_s = run.limits.of_traffic(run.context.applications[0], traffic.max_outage_s).seconds
         progress.report(f"starting {traffic.users} users of {traffic.locustfile}")
         run.traffic = UserTraffic(traffic, locustfile.default_host(run.settings), limit_s)
         run.traffic.wait_for_baseline()

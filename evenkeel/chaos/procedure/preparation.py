@@ -18,6 +18,7 @@ from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.observing.observer import Observer
+from evenkeel.chaos.outage_limit import read_classes
 from evenkeel.chaos.procedure import clients, measuring, stop_conditions, teardown
 from evenkeel.chaos.safety import preflight, run_namespace
 from evenkeel.chaos.safety.guard import GuardError
@@ -129,6 +130,7 @@ def check(run: ExperimentRun) -> None:
     try:
         if refusals := _define_probes(run):
             raise preflight.RefusedError(refusals)
+        run.service_classes = read_classes(run.context, run.settings, run.profile)
         stop_conditions.require_clear(stop_conditions.on_prometheus(run))
         traffic_preflight.check(run.settings)
     except RestError as error:

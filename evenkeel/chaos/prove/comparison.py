@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from evenkeel.base.result.matrix import Cell, Row
 from evenkeel.base.result.measurement import Agreement, Measurement, worst_measurement
 from evenkeel.base.result.plan import Subject
+from evenkeel.chaos.conclusion.verdict import with_checks
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report import matrix
 
@@ -31,20 +32,19 @@ class CellOutcome:
         return FAIL if self.measurement.over_limit else VERDICTS[self.measurement.agreement]
 
 
-def compare(rows: Iterable[Row], planned: Collection[Subject], result: Result) -> list[CellOutcome]:
-    """Return the outcomes of the `planned` cells, and of any other whose estimate the experiment refutes.
+def compare(rows: Iterable[Row], planned: Collection[Subject], result: Result) -> tuple[Result, list[CellOutcome]]:
+    """Return the result with a check for each outcome, and the outcomes.
 
-    Each is added to `result` as a check, so that the report agrees with the exit code.
+    They are those of the `planned` cells, and of any other that exceeded its limit or whose estimate is refuted.
     """
     outcomes = [
         CellOutcome(Subject(row.name, cell.scenario), cell, result, worst_measurement(row, cell, [result]))
         for row in rows
         for cell in row.cells
     ]
-    relevant = [each for each in outcomes if each.subject in planned or (each.measurement and each.measurement.refuted)]
-    for outcome in relevant if result.injected is not None else ():
-        add_check(result, _check(outcome))
-    return relevant
+    relevant = [each for each in outcomes if each.subject in planned or each.verdict is FAIL]
+    checked = result if result.injected is None else with_checks(result, [_check(each) for each in relevant])
+    return checked, [replace(each, result=checked) for each in relevant]
 
 
 def _check(outcome: CellOutcome) -> Check:
@@ -56,12 +56,6 @@ def _check(outcome: CellOutcome) -> Check:
     estimate = matrix.format_cell(measurement.estimate)
     conclusion = measurement.reason or measurement.agreement
     message = f"{service}: estimated {estimate}, measured {measurement.impact}: {conclusion}"
-    return Check(name="estimate", subject=service, verdict=VERDICTS[measurement.agreement], message=message)
-
-
-def add_check(result: Result, check: Check) -> None:
-    """Add `check` to a finished experiment, and lower its verdict to that of the check."""
-    result.checks.append(check)
-    if check.verdict != PASS and result.verdict not in (FAIL, check.verdict):
-        result.reason = check.message if result.verdict == PASS else f"{check.message}; {result.reason}"
-        result.verdict = check.verdict
+    if measurement.over_limit:
+        message += f"; the limit is {outcome.cell.allowed_s:g} s"
+    return Check(name="estimate", subject=service, verdict=outcome.verdict, message=message)

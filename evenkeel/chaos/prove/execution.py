@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from evenkeel.base.result.plan import WeaknessKind
 from evenkeel.chaos import run
+from evenkeel.chaos.conclusion.verdict import with_checks
 from evenkeel.chaos.prove import durations, experiments, health, peak_load, weaknesses
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import Application, PlannedFault
@@ -18,12 +19,12 @@ def run_fault(
     """Run `fault` and return its result. Errors of the experiment are in the result's verdict and reason."""
     prepared = experiments.prepare(application, fault, offered.settings, replanner.remaining_s)
     result = run.run(*prepared, may_repeat=replanner.remaining_s > 2 * fault.seconds)
-    result.checks += peak_load.checks(offered, result)
+    result = with_checks(result, list(peak_load.checks(offered, result)))
     if fault.scenario is None:
         replanner.separate(findings.add_calls(application, fault, result))
     else:
         findings.add_cells(application, fault, result)
-    return result
+    return findings.experiments[-1]
 
 
 def restart_broken_clients(
@@ -42,6 +43,6 @@ def restart_broken_clients(
     else:
         hit = durations.services_hit(application, fault)
         unrecovered = list(weaknesses.after_pod_loss(application, failing, hit, f"the fault {result.name}"))
-        findings.add_weaknesses(unrecovered, result)
+        findings.add_weaknesses(unrecovered)
     for service in sorted(failing & {weakness.service for weakness in unrecovered}):
         health.restart(settings, service)

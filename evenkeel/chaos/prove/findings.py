@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 
@@ -19,6 +20,7 @@ from evenkeel.base.result.measurement import (
 )
 from evenkeel.base.result.plan import Omission, Subject, Tested, Untested, Weakness
 from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.chaos.conclusion.verdict import with_checks
 from evenkeel.chaos.prove import comparison, weaknesses
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault
@@ -39,6 +41,11 @@ class Findings:
     weaknesses: list[Weakness] = field(default_factory=list)
     _measured_cells: dict[Subject, Cell] = field(default_factory=dict)
 
+    @property
+    def verdicts(self) -> list[Verdict]:
+        """The verdicts of all experiments and of all tested subjects."""
+        return [*(result.verdict for result in self.experiments), *(each.verdict for each in self.tested.values())]
+
     def pending(self, subjects: Iterable[Subject]) -> list[Subject]:
         """Return those of `subjects` that no fault has been run for."""
         return [subject for subject in subjects if subject not in self.tested and subject not in self.unmeasured]
@@ -55,8 +62,9 @@ class Findings:
     def add_cells(self, application: Application, fault: PlannedFault, result: Result) -> None:
         """Add the result of a fault of the failure matrix. `application` is from right before it."""
         rows = [service.row for service in application.services.values()]
+        result, outcomes = comparison.compare(rows, fault.subjects, result)
         self.experiments.append(result)
-        for outcome in comparison.compare(rows, fault.subjects, result):
+        for outcome in outcomes:
             self.cells.append(outcome)
             if outcome.subject not in fault.subjects and outcome.subject not in self.tested:
                 continue  # a bystander that failed still gets its own fault
@@ -97,17 +105,22 @@ class Findings:
                     continue
             revealed = list(weaknesses.of_call(call, outcome))
             self.calls[subject] = outcome
-            self.add_weaknesses(revealed, result)
+            self.add_weaknesses(revealed)
             self._add_tested(application, subject, FAIL if revealed else PASS)
         return unclear
 
-    def add_weaknesses(self, revealed: Collection[Weakness], result: Result) -> None:
-        """Fail `result` for each weakness, and keep those that are not known yet."""
+    def add_weaknesses(self, revealed: Collection[Weakness]) -> None:
+        """Add a failed check to the latest experiment for each weakness, and keep those that are not known yet."""
+        checks = [
+            Check(name=each.kind, subject=each.service, verdict=FAIL, message=describe_weakness(each))
+            for each in revealed
+        ]
+        latest = self.experiments[-1]
+        checked = self.experiments[-1] = with_checks(latest, checks)
+        self.cells = [
+            dataclasses.replace(each, result=checked) if each.result is latest else each for each in self.cells
+        ]
         for weakness in revealed:
-            check = Check(
-                name=weakness.kind, subject=weakness.service, verdict=FAIL, message=describe_weakness(weakness)
-            )
-            comparison.add_check(result, check)
             if not any(_implies(known, weakness) for known in self.weaknesses):
                 self.weaknesses = [*(known for known in self.weaknesses if not _implies(weakness, known)), weakness]
 

@@ -121,7 +121,7 @@ def _saturation(settings: Settings, workload: str, load: Load, seconds: float) -
         prometheus = prometheus_for(settings, settings.load_profile(), settings.open_cluster())
         used = prometheus and cpu_usage.busiest_pod(prometheus, workload, seconds)
     except PrometheusError as error:
-        used, message = None, str(error)
+        used, verdict, message = None, UNKNOWN, str(error)
     if used:
         share = used * load.demand / load.millicores
         verdict = PASS if share >= ENOUGH else UNKNOWN

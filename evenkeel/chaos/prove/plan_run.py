@@ -142,6 +142,7 @@ class PlanRun:
         on_result(fault)
         if not was_interrupted():
             execution.restart_broken_clients(application, fault, result, self.settings, self.findings)
+            result = self.findings.experiments[-1]  # with the clients that did not recover
         self._replanner.learn_from(fault, time.monotonic() - started if result.healthy else None)
         reason = "" if result.verdict == PASS else f": {shorten(bare_reason(result), REASON_WIDTH, placeholder=' …')}"
         progress.report(f"fault {len(self.findings.experiments)}: {result.verdict}{reason}")

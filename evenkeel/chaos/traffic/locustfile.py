@@ -48,8 +48,6 @@ def configured(settings: Settings, profile: Profile) -> Traffic | None:
         "spawn_rate": settings.locust_spawn_rate,
     }
     given = {name: value for name, value in options.items() if value}
-    if settings.locust_max_outage_s is not None:
-        given["max_outage_s"] = settings.locust_max_outage_s
     traffic = replace(profile.traffic, **given)
     if not traffic.locustfile:
         if given:
@@ -57,7 +55,7 @@ def configured(settings: Settings, profile: Profile) -> Traffic | None:
         return None
     if not 0 < traffic.users <= MAX_LOCUST_USERS or traffic.spawn_rate <= 0:
         raise LocustfileError(traffic, f"choose 1 to {MAX_LOCUST_USERS} users, and a spawn rate above 0")
-    return traffic
+    return traffic if settings.max_outage_s is None else replace(traffic, max_outage_s=settings.max_outage_s)
 
 
 def default_host(settings: Settings) -> str:

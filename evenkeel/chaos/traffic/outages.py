@@ -87,7 +87,7 @@ def measure(
 ) -> Target:
     """Return the result for the `requests` of one name, which are in the order of their start and known `until` then.
 
-    Without `limit_s` the result is only observed.
+    Without `limit_s` the result is only observed. Its counts cover the disruption, and its timeline the whole run.
     """
     baseline, affected = split(requests, period.start, timeout_s)
     runs = _failure_runs(affected)
@@ -100,6 +100,9 @@ def measure(
     ends = (until,) if period.rollback is None else (period.rollback, until)
     cut_short = any(is_failing(affected, at, RESOLUTION_S) for at in ends)
     during = [request for request in affected if request.start < period.end]
+    # A failure after the rollback is still due to the fault.
+    last_failure = runs[-1][-1].start if runs else -math.inf
+    counted = [request for request in affected if request.start < period.end or request.start <= last_failure]
     if limit_s is None:
         verdict, reason = Verdict.UNKNOWN if runs else Verdict.PASS, describe_failures(affected)
     elif errors := describe_failures(baseline):
@@ -118,8 +121,8 @@ def measure(
         budget_s=limit_s,
         verdict=verdict,
         reason=reason,
-        requests=len(requests),
-        failed=sum(bool(request.error) for request in requests),
+        requests=len(counted),
+        failed=sum(bool(request.error) for request in counted),
         longest_outage_s=round(longest_s, 3),
         total_outage_s=round(_total_s(runs), 3),
         error_bar_s=round(max(0.0, silence_s - longest_s), 3),

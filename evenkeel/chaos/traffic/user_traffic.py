@@ -194,7 +194,7 @@ class UserTraffic:
             else target
             for target in targets
         ]
-        sent = sum(target.requests for target in targets)
+        sent = sum(bucket.ok + bucket.failed for target in targets for bucket in target.timeline)
         hosts = join_truncated(recording.hosts or ["no host"])
         summary = f"{Path(traffic.locustfile).name}: {traffic.users} users sent {sent} requests to {hosts}"
         return targets, Check(

@@ -11,15 +11,16 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Row, Scenario
+from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.measurement import evaluate_outage
-from evenkeel.chaos.outage_limit import OutageLimit
 from evenkeel.chaos.prober.outage import Interval, Window, overlap
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Proof, Result, Target, explain
 from evenkeel.chaos.watch.attribution import SETTLE_S, Causes, Disruption, Kind
 from evenkeel.chaos.watch.series import Series
 from evenkeel.chaos.watch.subjects import Subject
 from evenkeel.model.impact.columns import SCENARIOS
+from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, allowed_outage
 
 MAX_EXPERIMENTS = 200  # the worst are kept
 SAMPLES_FILE = "observation.samples.jsonl"
@@ -100,7 +101,7 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
             tested.discard(subject.row.name)
             if not own:
                 continue
-        limit = _limit(observation.profile, subject.row, scenarios)
+        limit = observed_limit(observation.profile, subject.row, scenarios)
         targets.append(_target(observation, subject, own, period, start, limit))
     rows = [observation.rows[name] for name in sorted(tested) if name in observation.rows]
     pods = list(dict.fromkeys(loss.pod for each in group for loss in each.losses))
@@ -130,7 +131,7 @@ def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]
     period = observation.period
     targets = []
     for subject in observation.subjects:
-        limit = _limit(observation.profile, subject.row, ())
+        limit = observed_limit(observation.profile, subject.row, ())
         own = windows[subject.target.name]
         target = _target(observation, subject, own, period, period.start, limit, whole=True)
         samples = POD_SAMPLES_FILE if subject.inside else SAMPLES_FILE
@@ -185,20 +186,24 @@ def _target(
     return target if target.verdict is FAIL else replace(target, verdict=UNKNOWN, reason=reason)
 
 
-def _limit(profile: Profile, row: Row, scenarios: Sequence[Scenario]) -> OutageLimit:
-    """Return the limit of the cell for the closest scenario, or without one that of the service's tier."""
-    for cell in row.cells:
-        if cell.scenario in scenarios[:1]:
-            return OutageLimit(cell.allowed_s, "")
-    seconds = profile.tier(row.tier).max_outage_s
-    return OutageLimit(profile.recovery_budget_s if seconds is None else seconds, "")
+def observed_limit(profile: Profile, row: Row, scenarios: Sequence[Scenario]) -> OutageLimit:
+    """Return the limit of the closest of the scenarios that has one. No tier excuses an outage without a scenario.
+
+    A cell has no limit if its estimate is beyond what a manifest can change. That does not excuse a real outage.
+    """
+    service = ServiceClass(row.tier, row.probed_as)
+    if not scenarios:
+        return allowed_outage(profile, "", service, must_survive=True)
+    of_cells = {cell.scenario: OutageLimit(cell.allowed_s) for cell in row.cells if cell.allowed_s is not None}
+    limits = (of_cells.get(scenario) or allowed_outage(profile, scenario, service) for scenario in scenarios)
+    return next((limit for limit in limits if limit != NO_LIMIT), NO_LIMIT)
 
 
 def _judged(result: Result) -> Result:
-    for verdict in (FAIL, UNKNOWN):
-        if reasons := list(_reasons(result, verdict)):
-            return replace(result, verdict=verdict, reason=join_truncated(reasons, 3, "; "))
-    return replace(result, verdict=PASS)
+    checks = [check.verdict for check in result.checks if check.affects_verdict]
+    verdict = merge([*checks, *(target.verdict for target in result.targets)])
+    reasons = [] if verdict is PASS else list(_reasons(result, verdict))
+    return replace(result, verdict=verdict, reason=join_truncated(reasons, 3, "; "))
 
 
 def _reasons(result: Result, verdict: str) -> Iterator[str]:

@@ -17,9 +17,9 @@ from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.unread import could_hold
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.impact.estimate import NO_IMPACT, Estimate, worst_estimate
+from evenkeel.model.impact.outage_limit import ServiceClass, allowed_outage, fault_of
 from evenkeel.model.software.catalogue import ELECTIONS
 
-API_LOAD_BALANCER_FAULT = "F-20"
 _KINDS_OF_ALL_SCENARIOS = frozenset(
     {
         *("Pod", "Node", "PersistentVolume", "PersistentVolumeClaim", "PriorityClass", "ResourceQuota"),
@@ -38,9 +38,10 @@ class CellBuilder:
         """`owners` has the team that owns a workload, by the workload's reference."""
         self._snapshot = snapshot
         self._profile = profile
+        self._tier_name = tier
         self._tier = profile.tier(tier)
         self._owners = owners
-        self._default_limit_s = cache(self._find_default_limit_s)
+        self._allowed_s = cache(self._find_allowed_s)
         self._ok_cell = cache(self._new_ok_cell)
         self._unread = cache(self._find_unread)
 
@@ -116,7 +117,7 @@ class CellBuilder:
             limit_s = self._limit_s(estimate, ok_cell, objective)
             return limit_s is not None and estimate.duration_s > limit_s
 
-        default_s = self._default_limit_s(ok_cell.scenario, objective)
+        default_s = self._allowed_s(ok_cell.scenario, objective, tier="")
         worst = worst_estimate(estimates, default_s)
         if worst.effect is Effect.OK or exceeds_limit(worst):
             return worst
@@ -130,7 +131,7 @@ class CellBuilder:
         elections = [each for each in estimates if each.system]
         if self._tier.max_outage is not None or not elections:
             return False
-        objectives = [(_fault(ok_cell.scenario), objective)]
+        objectives = [(fault_of(ok_cell.scenario), objective)]
         objectives += [(fault, each.system) for fault in LEADER_FAULTS.values() for each in elections]
         if not all(self._profile.budget_by_default(fault, target) for fault, target in objectives):
             return False
@@ -151,29 +152,20 @@ class CellBuilder:
             return None  # how soon a dead pod stops getting requests is not up to a manifest
         if estimate.chain and estimate.system:  # a failover that the policy accepts is also accepted for its callers
             limit_s = max(limit_s, self._ok_cell(ok_cell.scenario, estimate.system).allowed_s or 0)
-        is_default = bool(self._profile.budget_by_default(_fault(ok_cell.scenario), objective))
+        is_default = bool(self._profile.budget_by_default(fault_of(ok_cell.scenario), objective))
         if is_default and estimate.assumes_startup and not estimate.possible and estimate.duration_s <= limit_s:
             return 0  # only the assumption would keep a certain outage in every rollout within the limit
         return None if _is_beyond_manifests(estimate) and is_default and estimate.duration_s > limit_s else limit_s
 
     def _new_ok_cell(self, scenario: Scenario, objective: str) -> Cell:
-        fault = _fault(scenario)
-        declared_s = self._tier.max_outage_s
-        limit_s = self._default_limit_s(scenario, objective) if declared_s is None else declared_s
-        allowed_s = limit_s if self._tier.must_survive(scenario) else None
+        fault = fault_of(scenario)
+        allowed_s = self._allowed_s(scenario, objective, self._tier_name)
         is_untested = scenario in SCENARIOS and not SCENARIOS[scenario].fault
         return Cell(scenario=scenario, fault="" if is_untested else fault, effect=Effect.OK, allowed_s=allowed_s)
 
-    def _find_default_limit_s(self, scenario: Scenario, objective: str) -> float:
-        """Return the recovery objective, in seconds, of the fault that tests the scenario.
-
-        Systems that elect a leader have their own objectives. That of a node failure also applies to many nodes.
-        """
-        fault = _fault(scenario)
-        if objective in ELECTIONS:
-            leader_fault = LEADER_FAULTS.get(Scenario.NODE if scenario in (Scenario.ZONE, Scenario.SPOT) else scenario)
-            fault, objective = (leader_fault, objective) if leader_fault else (fault, "app")
-        return self._profile.budget(fault, objective)
+    def _find_allowed_s(self, scenario: Scenario, objective: str, tier: str) -> float | None:
+        service = ServiceClass(tier, system=objective) if objective in ELECTIONS else ServiceClass(tier, objective)
+        return allowed_outage(self._profile, scenario, service).seconds
 
     def _find_unread(self, scenario: Scenario, namespace: str) -> str:
         """Return the unread input that could change an `ok` cell, or an empty string if there is none."""
@@ -204,11 +196,6 @@ def _is_beyond_manifests(estimate: Estimate) -> bool:
         return False
     cause = estimate.causes[0]
     return not cause.remedy or (estimate.effect is Effect.PART and cause.code is CauseCode.SLOW_NODE_FAILURE_DETECTION)
-
-
-def _fault(scenario: Scenario) -> str:
-    model = SCENARIOS.get(scenario)
-    return API_LOAD_BALANCER_FAULT if model is None else model.fault or model.objective_of
 
 
 def _target_impact(estimate: Estimate) -> TargetImpact:

@@ -27,6 +27,7 @@ from evenkeel.model.impact.cells import CellBuilder
 from evenkeel.model.impact.columns import Column, Columns
 from evenkeel.model.impact.down_now import CurrentState
 from evenkeel.model.impact.estimate import Estimate
+from evenkeel.model.impact.outage_limit import classify
 from evenkeel.model.impact.propagation import ServiceGraph
 from evenkeel.model.impact.single_node import blame_single_node
 from evenkeel.model.reachability.entries import serves_only_metrics
@@ -178,10 +179,9 @@ class RowBuilder:
         return blame_single_node([*rows, *shared_rows], self._snapshot, self._model.cluster)
 
     def _service_row(self, backend: Backend, dns_out: frozenset[Scenario]) -> Row:
-        objective = backend.election.product.name if backend.election is not None else "app"
+        tier, kind, system = classify(self._profile, backend)
+        objective = system or kind
         is_idle = adjustments.is_idle(backend)
-        services, workloads = (["/".join(each.key) for each in own] for own in (backend.services, backend.workloads))
-        tier = self._profile.tier_of(services, workloads)
         cells = self._simulated_cells(backend, objective, tier) if backend.serving or is_idle else []
         cells = self._with_doubts(adjustments.adjust(cells, backend, self._snapshot), backend, objective, tier)
         return Row(

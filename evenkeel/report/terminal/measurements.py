@@ -8,6 +8,7 @@ from typing import NamedTuple
 from evenkeel.base.result.loads import Load
 from evenkeel.base.result.model import Experiment, Run, Verdict
 from evenkeel.base.result.probe_summary import describe_probes
+from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.base.wording import join_truncated
 from evenkeel.report import wording
 from evenkeel.report.terminal.console import BufferedConsole, cut, print_list
@@ -33,7 +34,7 @@ def results(run: Run) -> list[Result]:
     loads = [
         Result(each.verdict, _describe_load(each), each.target) for each in run.loads if not wording.needs_cluster(each)
     ]
-    return sorted([*loads, *faults], key=lambda result: wording.VERDICTS.index(result.verdict))
+    return sorted([*loads, *faults], key=lambda result: VERDICTS.index(result.verdict))
 
 
 def _describe_fault(fault: Experiment) -> str:

@@ -11,6 +11,7 @@ from rich.text import Text
 from evenkeel.base.result.matrix import Matrix, Row
 from evenkeel.base.result.model import Control, Finding, Run, Verdict, VerdictCounts
 from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.report import coverage, matrix, matrix_notes, teams, wording
 from evenkeel.report.fixes import rank_fixes
 from evenkeel.report.terminal import matrix_table, measurements
@@ -148,11 +149,11 @@ def _print_controls(console: BufferedConsole, run: Run) -> None:
         return
     layers = Table(box=None, pad_edge=False, header_style="dim")
     layers.add_column("Layer")
-    for verdict in wording.VERDICTS:
+    for verdict in VERDICTS:
         layers.add_column(verdict_label(verdict), justify="right")
     for name, controls in wording.group_by_layer(run.controls).items():
         tally = VerdictCounts.from_verdicts(control.verdict for control in controls)
-        counts = [(tally.count(verdict), STYLES[verdict]) for verdict in wording.VERDICTS]
+        counts = [(tally.count(verdict), STYLES[verdict]) for verdict in VERDICTS]
         layers.add_row(
             wording.layer_title(name), *(Text(str(n), style) if n else Text("·", "dim") for n, style in counts)
         )

@@ -32,8 +32,7 @@ def result_after(change: Callable[[Recording], None]) -> Result:
     recording = msgspec.json.decode(gzip.decompress(RECORDED.read_bytes()), type=Recording, strict=False)
     change(recording)
     result = Result(name="apart", variant="reference", verdict=UNKNOWN)
-    runner.complete_result(result, catalogue.find_scenario("apart"), recording, profiles.load("lab"))
-    return result
+    return runner.complete_result(result, catalogue.find_scenario("apart"), recording, profiles.load("lab"))
 
 
 @pytest.mark.parametrize(

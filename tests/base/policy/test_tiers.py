@@ -7,7 +7,6 @@ import pytest
 
 from evenkeel.base import profile as profiles
 from evenkeel.base.result.model import Run, Verdict
-from evenkeel.chaos.outage_limit import application_limit
 from tests.base.policy.shop import audit, evenkeel, failing_services, failures, service, write
 
 
@@ -142,11 +141,3 @@ def test_a_selector_may_match_in_any_environment_or_outside_the_audited_part() -
     part = audit("prod")
     assert (part.summary.verdict, part.summary.exit_code) == (Verdict.UNKNOWN, 0)
     assert "evenkeel.yaml:1" in next(control.reason for control in part.controls if control.id == "LCM-25")
-
-
-def test_a_fault_that_tests_a_scenario_has_the_limit_of_the_tier() -> None:
-    tiers = {"critical": {"match": ["shop/web"]}, "best-effort": {"match": ["shop/docs"]}}
-    profile = profiles.from_dict({"tiers": tiers})
-    limits = [application_limit(profile, "F-04", f"Deployment shop/{name}").seconds for name in ("web", "docs", "cart")]
-    assert limits == [0, None, 5]
-    assert application_limit(profile, "F-21", "Deployment shop/web").seconds == 5

@@ -56,6 +56,16 @@ def test_service_is_loaded_and_evaluated_but_not_changed(
     assert changes == []
 
 
+def test_a_named_prometheus_that_is_unreachable_makes_its_figure_unknown(
+    simulated: SimulatedCluster, existing_service_settings: Settings
+) -> None:
+    simulated.objects[HPA_PATH] = {"items": [hpa("web")]}
+    simulated.objects[f"{HPA_PATH}/growing"] = hpa("web")
+    settings = msgspec.structs.replace(existing_service_settings, prometheus_url="http://127.0.0.1:1")
+    [figure] = [each for each in runner.run("ELA-01", settings, "own").metrics if each.name == "prometheus-up"]
+    assert (figure.verdict, figure.budget) == ("unknown", 1)
+
+
 def test_service_without_an_hpa_is_unknown(simulated: SimulatedCluster, existing_service_settings: Settings) -> None:
     simulated.objects[HPA_PATH] = {"items": [hpa("other")]}
     result = runner.run("ELA-01", existing_service_settings, "own")
@@ -79,7 +89,7 @@ def test_an_outage_of_the_users_own_requests_is_a_figure_of_the_load_test(
     with serving() as shop:
         simulated.before_request[f"GET {HPA_PATH}"] = lambda: setattr(shop, "failing", "/pay")
         traffic = {"locustfile": write_locustfile(tmp_path), "locust_host": shop.url, "locust_users": 2}
-        settings = msgspec.structs.replace(existing_service_settings, locust_max_outage_s=3, **traffic)
+        settings = msgspec.structs.replace(existing_service_settings, max_outage_s=3, **traffic)
         result = runner.run("ELA-01", settings, "own")
     verdicts = {figure.name: figure.verdict for figure in result.metrics}
     assert (verdicts["outage of GET checkout"], verdicts["outage of GET /products/{id}"]) == ("fail", "pass")

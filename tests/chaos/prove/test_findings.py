@@ -50,7 +50,7 @@ def test_a_service_that_stood_by_is_not_a_measured_ok_even_if_the_plan_expected_
     findings, bases = after(shop, Scenario.DRAIN, "web moved", result)
     assert bases == {"web": Basis.MEASURED, "moved": Basis.ESTIMATED, "other": Basis.ESTIMATED}
     assert [[each.service for each in kept] for kept in (findings.tested, findings.unmeasured)] == [["web"], ["moved"]]
-    assert result.verdict is Verdict.UNKNOWN
+    assert findings.experiments[0].verdict is Verdict.UNKNOWN
 
 
 def services_of_one_database() -> Application:
@@ -75,7 +75,7 @@ def test_a_bystander_that_fails_refutes_its_estimate() -> None:
     result = experiment(probed("db"), probed("web", 30), hit=hit("db"))
     findings, _ = after(shop, Scenario.NODE, "db", result)
     web = Subject("web", Scenario.NODE)
-    assert (result.verdict, findings.pending([web])) == (Verdict.FAIL, [web])
+    assert (findings.experiments[0].verdict, findings.pending([web])) == (Verdict.FAIL, [web])
     own_fault = experiment(probed("db"), probed("web"), hit=hit("web"))
     findings.add_cells(shop, PlannedFault(Scenario.NODE, ("b",), (web,)), own_fault)
     assert findings.tested[web].verdict is Verdict.FAIL

@@ -155,7 +155,7 @@ def test_a_locust_that_is_cpu_bound_prevents_a_pass(
 def traffic_settings(settings: Settings, shop: Shop, tmp_path: Path) -> Settings:
     host = shop.url.replace("//", "//ann:secret-word@")
     file = write_locustfile(tmp_path)
-    return replace(settings, locustfile=file, locust_host=host, locust_users=3, locust_max_outage_s=1.5)
+    return replace(settings, locustfile=file, locust_host=host, locust_users=3, max_outage_s=1.5)
 
 
 @pytest.mark.timed

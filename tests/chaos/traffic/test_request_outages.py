@@ -34,6 +34,16 @@ def test_an_outage_is_compared_with_the_limit_by_both_of_its_bounds(outage_s: fl
     assert target.longest_outage_s <= outage_s <= target.longest_outage_s + target.error_bar_s
 
 
+@pytest.mark.parametrize(
+    ("since", "until", "counts"),
+    [(START, ROLLBACK, (60, 60)), (0, 5, (0, 60)), (ROLLBACK + 2, ROLLBACK + 4, (2, 64))],
+    ids=["throughout", "before", "after the rollback"],
+)
+def test_the_counts_cover_the_fault_and_all_failures_since(since: float, until: float, counts: tuple[int, int]) -> None:
+    target = measure(requests(every_s=1, fails=lambda at: since <= at < until))
+    assert (target.failed, target.requests) == counts
+
+
 def test_silence_is_not_success() -> None:
     target = measure([request for request in requests() if not 20 < request.start < 30])
     assert (target.verdict, target.failed) == ("unknown", 0)

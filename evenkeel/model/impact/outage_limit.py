@@ -1,0 +1,96 @@
+"""How long a service may be out. The matrix, probes, Locust, observations and tests all ask `allowed_outage`."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.matrix import LEADER_FAULTS, RELATED_FAULTS, Scenario
+from evenkeel.model.impact.columns import SCENARIOS
+from evenkeel.model.simulation.model import Backend
+
+API_LOAD_BALANCER_FAULT = "F-20"
+
+
+class OutageLimit(NamedTuple):
+    """A limit in seconds, or None for no limit, and the setting that it comes from unless that is `budgets`."""
+
+    seconds: float | None
+    setting: str = ""
+
+
+NO_LIMIT = OutageLimit(None)
+
+
+class ServiceClass(NamedTuple):
+    """What selects the limits of a service in the policy."""
+
+    tier: str = ""  # empty: only `budgets` applies
+    kind: str = "app"  # its key in `budgets`, such as `api-write`
+    system: str = ""  # the product, if its pods elect a leader
+
+
+def classify(profile: Profile, backend: Backend) -> ServiceClass:
+    """Return the class of a service of the model."""
+    services, workloads = (["/".join(each.key) for each in own] for own in (backend.services, backend.workloads))
+    system = "" if backend.election is None else backend.election.product.name
+    return ServiceClass(profile.tier_of(services, workloads), system=system)
+
+
+def allowed_outage(
+    profile: Profile,
+    event: Scenario | str,
+    service: ServiceClass,
+    *,
+    override_s: float | None = None,
+    must_survive: bool = False,
+    intended: bool = False,
+) -> OutageLimit:
+    """Return the longest outage that a service may have. The first of these rules that applies decides.
+
+    1. `override_s` is the limit.
+    2. Unless the service `must_survive`, there is none if the outage is `intended` or its tier exempts the scenario.
+    3. The tier's `max_outage` applies in the scenarios of the matrix, and to whatever the service `must_survive`.
+    4. The limit is the fault's entry in `budgets`, or else the default.
+
+    `event` is a scenario, the id of a fault or of a load test, or empty if the cause is unknown.
+    """
+    if override_s is not None:
+        return OutageLimit(override_s, "max_outage_s")
+    if intended and not must_survive:
+        return NO_LIMIT
+    scenario = event if isinstance(event, Scenario) else _scenario_of(event)
+    if service.tier:
+        tier = profile.tier(service.tier)
+        if scenario and not (must_survive or tier.must_survive(scenario)):
+            return NO_LIMIT
+        if (scenario or must_survive) and tier.max_outage_s is not None:
+            return OutageLimit(tier.max_outage_s, f"max_outage of the tier {service.tier}")
+    key = _budget_key(profile, event, scenario, service)
+    return OutageLimit(profile.budget(*key), profile.budget_by_default(*key) if key[0] else "recovery_budget_s")
+
+
+def fault_of(scenario: Scenario) -> str:
+    """Return the id of the fault whose entry in `budgets` applies to the scenario; empty if there is none."""
+    model = SCENARIOS.get(scenario)
+    return API_LOAD_BALANCER_FAULT if model is None else model.fault or model.objective_of
+
+
+def _scenario_of(fault: str) -> Scenario | None:
+    cases = ((scenario, (model.fault, *RELATED_FAULTS.get(scenario, ()))) for scenario, model in SCENARIOS.items())
+    return next((scenario for scenario, faults in cases if fault and fault in faults), None)
+
+
+def _budget_key(
+    profile: Profile, event: Scenario | str, scenario: Scenario | None, service: ServiceClass
+) -> tuple[str, str]:
+    """Return the fault and the target under which `budgets` has the limit.
+
+    Systems that elect a leader have their own entries. That of a node failure also applies to many nodes. Without
+    such an entry a fault keeps its own, so that recognizing a product never lifts a limit of the policy.
+    """
+    if scenario and service.system:
+        fault = LEADER_FAULTS.get(Scenario.NODE if scenario in (Scenario.ZONE, Scenario.SPOT) else scenario)
+        if fault and (event is scenario or not profile.budget_by_default(fault, service.system)):
+            return fault, service.system
+    return fault_of(event) if isinstance(event, Scenario) else event, service.kind

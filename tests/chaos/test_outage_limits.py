@@ -1,0 +1,149 @@
+"""The matrix, probes, Locust, observations and tests have the same limit for an outage."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+import yaml
+
+from evenkeel.base import profile as profiles
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario
+from evenkeel.chaos.application import Application
+from evenkeel.chaos.faults.catalogue import all_faults
+from evenkeel.chaos.outage_limit import ClientLimits, classes_in_model
+from evenkeel.chaos.prober.config import REFERENCE, Target
+from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.traffic import locustfile
+from evenkeel.chaos.watch.results import observed_limit
+from evenkeel.kube.snapshot import manifests
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.model.impact.matrix import estimate_matrix
+from evenkeel.model.impact.outage_limit import ServiceClass, allowed_outage
+from evenkeel.model.simulation.builders.model import build_model
+
+CHECKOUT = Application("Deployment", "shop", "checkout-v2")
+CART = Application("StatefulSet", "shop", "cart")
+SERVICES = {CHECKOUT: "shop/checkout", CART: "shop/cart"}
+WORKLOAD = """
+apiVersion: apps/v1
+kind: {app.kind}
+metadata: {{name: {app.name}, namespace: shop}}
+spec:
+  replicas: 3
+  selector: {{matchLabels: {{app: {app.name}}}}}
+  template:
+    metadata: {{labels: {{app: {app.name}}}}}
+    spec:
+      containers: [{{name: main, {program}, readinessProbe: {{tcpSocket: {{port: 80}}, periodSeconds: 1}}}}]
+"""
+SERVICE = """
+apiVersion: v1
+kind: Service
+metadata: {{name: {name}, namespace: shop}}
+spec: {{selector: {{app: {app.name}}}, ports: [{{port: 80}}]}}
+"""
+
+
+@pytest.fixture(scope="module")
+def shop(tmp_path_factory: pytest.TempPathFactory) -> Snapshot:
+    documents = [
+        WORKLOAD.format(app=CHECKOUT, program="image: 'checkout:2'"),
+        WORKLOAD.format(app=CART, program="image: 'mongo:7.0', args: [--replSet, rs0]"),
+        SERVICE.format(app=CHECKOUT, name="checkout"),
+        SERVICE.format(app=CHECKOUT, name="checkout-public"),
+        SERVICE.format(app=CART, name="cart"),
+    ]
+    file = tmp_path_factory.mktemp("shop") / "shop.yaml"
+    file.write_text("---".join(documents))
+    return manifests.read([file])
+
+
+def policy(text: str) -> Profile:
+    return profiles.from_dict(yaml.safe_load(f"{{{text}}}"))
+
+
+def limits(shop: Snapshot, profile: Profile, fault: str, **asserted: Any) -> ClientLimits:
+    backends = build_model(shop, profile).cluster.backends
+    classes = {str(app): classes_in_model(profile, backends, app) for app in SERVICES}
+    stopped = all_faults()[fault].disruption.stopped_probes
+    return ClientLimits(profile, Settings(locustfile="theirs.py", **asserted), fault, stopped, classes)
+
+
+def probe(application: object = "", service: str = "", kind: str = "app") -> Target:
+    return Target(name=kind, url="", kind=kind, application=str(application), service=service)
+
+
+def of_clients(limits: ClientLimits, app: Application) -> list[float | None]:
+    """Return the seconds for a probe of the Service, for one of --app-url, and for Locust."""
+    traffic = locustfile.configured(limits.settings, limits.profile)
+    assert traffic is not None
+    of_probes = [limits.of_probe(probe(app, service)).seconds for service in (SERVICES[app], "")]
+    return [*of_probes, limits.of_traffic(app, traffic.max_outage_s).seconds]
+
+
+@pytest.mark.parametrize(
+    ("text", "app", "scenario", "seconds"),
+    [
+        ("", CHECKOUT, Scenario.POD, 5),
+        ("recovery_budget_s: 7", CHECKOUT, Scenario.POD, 7),
+        ("budgets: {F-01: {app: 3}}", CHECKOUT, Scenario.POD, 3),
+        ("tiers: {critical: {match: [shop/checkout]}}", CHECKOUT, Scenario.POD, 0),
+        ("tiers: {critical: {match: [shop/checkout-v2]}}", CHECKOUT, Scenario.NODE, 0),
+        ("tiers: {critical: {match: [shop/checkout-public]}}", CHECKOUT, Scenario.ROLLOUT, 0),
+        ("tiers: {critical: {match: [shop/cart]}}", CHECKOUT, Scenario.POD, 5),
+        ("tiers: {best-effort: {match: [shop/checkout-public]}}", CHECKOUT, Scenario.POD, 5),
+        ("tiers: {best-effort: {match: [shop/checkout]}}", CHECKOUT, Scenario.POD, None),
+        ("tiers: {standard: {survive: [node]}}", CHECKOUT, Scenario.POD, None),
+        ("tiers: {standard: {max_outage: 30s}}, budgets: {F-08: {app: 3}}", CHECKOUT, Scenario.DRAIN, 30),
+        ("budgets: {F-27: {mongodb: 2}}", CART, Scenario.POD, 2),
+        ("budgets: {F-46: {mongodb: 20}}", CART, Scenario.NODE, 20),
+    ],
+)
+def test_all_who_judge_an_outage_agree(
+    shop: Snapshot, text: str, app: Application, scenario: Scenario, seconds: float | None
+) -> None:
+    profile = policy(text)
+    [row] = [row for row in estimate_matrix(shop, profile).rows if row.name == SERVICES[app]]
+    [cell] = [cell for cell in row.cells if cell.scenario is scenario]
+    assert cell.allowed_s == observed_limit(profile, row, [scenario]).seconds == seconds
+    assert of_clients(limits(shop, profile, cell.fault), app) == [seconds] * 3
+    asserted = limits(shop, profile, cell.fault, must_survive=True)
+    assert of_clients(asserted, app) == [5 if seconds is None else seconds] * 3
+
+
+@pytest.mark.parametrize(("tier", "seconds"), [("best-effort", 5), ("critical", 0)])
+def test_an_assertion_of_survival_has_a_limit_in_every_fault(shop: Snapshot, tier: str, seconds: float) -> None:
+    profile = policy(f"tiers: {{{tier}: {{match: [shop/checkout]}}}}")
+    for fault in all_faults():
+        assert of_clients(limits(shop, profile, fault, must_survive=True), CHECKOUT) == [seconds] * 3, fault
+
+
+@pytest.mark.parametrize("seconds", [0, 60])
+def test_the_argument_of_a_test_overrides_the_policy_only_for_its_application(shop: Snapshot, seconds: float) -> None:
+    profile = policy("tiers: {standard: {max_outage: 9s}}, traffic: {max_outage_s: 3}")
+    assert of_clients(limits(shop, profile, "F-01"), CHECKOUT) == [9, 9, 3]
+    asserted = limits(shop, profile, "F-01", must_survive=True, max_outage_s=seconds)
+    assert of_clients(asserted, CHECKOUT) == [seconds] * 3
+    others = probe("Deployment other/web"), probe(kind="api-write"), probe(kind=REFERENCE)
+    assert [asserted.of_probe(each).seconds for each in others] == [9, 5, None]
+
+
+@pytest.mark.parametrize(("fault", "seconds"), [("F-04", 0), ("F-02", 0), ("F-46", 0), ("F-21", 5)])
+def test_a_tier_applies_to_the_faults_that_count_for_its_cells(fault: str, seconds: float) -> None:
+    assert allowed_outage(policy(""), fault, ServiceClass("critical")).seconds == seconds
+
+
+def test_recognizing_a_product_does_not_lift_the_limit_of_a_fault(shop: Snapshot) -> None:
+    assert of_clients(limits(shop, policy("budgets: {F-01: {app: 1}}"), "F-01"), CART) == [1, 1, 1]
+
+
+def test_an_excused_estimate_does_not_excuse_an_observed_outage() -> None:
+    row = Row(name="shop/web", cells=[Cell(scenario=Scenario.NODE, effect=Effect.PART, allowed_s=None)])
+    assert observed_limit(policy(""), row, [Scenario.NODE]).seconds == 5
+
+
+def test_an_observed_drain_has_a_limit_in_a_tier_that_must_only_survive_upgrades() -> None:
+    profile = policy("tiers: {standard: {survive: [upgrade], max_outage: 2s}}")
+    assert observed_limit(profile, Row(name="shop/web"), [Scenario.DRAIN, Scenario.UPGRADE]).seconds == 2
