@@ -6,8 +6,11 @@ from typing import Any
 
 import pytest
 
-from evenkeel.base.result.model import Verdict
-from evenkeel.base.result.verdict import exit_code_for, exit_code_of_parts, merge, worst_exit_code
+from evenkeel.base.result import plan
+from evenkeel.base.result.coverage import Coverage
+from evenkeel.base.result.matrix import MATRIX_CONTROL, Matrix
+from evenkeel.base.result.model import Control, Run, State, Verdict
+from evenkeel.base.result.verdict import exit_code_for, exit_code_of_parts, merge, summarize, worst_exit_code
 
 
 @pytest.mark.parametrize(
@@ -48,3 +51,40 @@ def test_a_part_that_passes_never_hides_one_that_does_not(code: int) -> None:
 
 def test_a_whole_has_evaluated_nothing_only_if_no_part_has_evaluated_anything() -> None:
     assert [exit_code_of_parts(codes) for codes in ([0, 5], [5, 5], [])] == [0, 5, 5]
+
+
+def controls(*verdicts: str, control_id: str = "APP-01") -> list[Control]:
+    return [Control(id=control_id, title="", verdict=Verdict(each)) for each in verdicts]
+
+
+FAILED_CELL = plan.Tested(subject=plan.Subject("shop/web"), at="", verdict=Verdict.FAIL, revision="")
+INCOMPLETE = Coverage(workloads=2, unknown_workloads=1)
+
+
+@pytest.mark.parametrize(
+    ("fields", "status", "verdict", "code"),
+    [
+        ({}, 0, "pass", 0),
+        ({}, 1, "pass", 1),
+        ({}, 5, "not-applicable", 5),
+        ({"controls": controls("pass", "fail")}, 0, "fail", 1),
+        ({"controls": controls("advice", "waived")}, 0, "pass", 0),
+        ({"controls": controls("not-applicable")}, 0, "not-applicable", 5),
+        ({"controls": controls("unknown")}, 0, "unknown", 0),
+        ({"controls": controls("unknown"), "strict": True}, 0, "unknown", 1),
+        ({"coverage": INCOMPLETE}, 0, "unknown", 0),
+        ({"coverage": INCOMPLETE, "strict": True}, 0, "unknown", 1),
+        ({"plan": plan.PlanResult(tested=[FAILED_CELL])}, 0, "fail", 1),
+        ({"plan": plan.PlanResult(), "controls": controls("fail")}, 0, "fail", 1),
+        ({"problems": ["invalid YAML"]}, 0, "unknown", 4),
+        ({"state": State.INTERRUPTED}, 0, "unknown", 2),
+        ({"matrix": Matrix()}, 0, "pass", 0),
+        ({"matrix": Matrix(), "controls": controls("pass", control_id=MATRIX_CONTROL)}, 0, "not-applicable", 5),
+    ],
+)
+def test_the_results_of_a_run_can_only_make_its_exit_code_worse(
+    fields: dict[str, Any], status: int, verdict: str, code: int
+) -> None:
+    run = Run(id="", started="", **{"state": State.FINISHED, "controls": controls("pass")} | fields)
+    summarize(run, status)
+    assert (run.summary.verdict, run.summary.exit_code) == (verdict, code)

@@ -214,7 +214,8 @@ class FakeApi:
 
     def _web(self) -> dict[str, Any]:
         selector = {"matchLabels": {"app": "web"}}
-        return {"metadata": {"name": "web"}, "spec": {**self.spec, "selector": selector, "template": self.template}}
+        metadata = {"name": "web", "namespace": "reference"}
+        return {"metadata": metadata, "spec": {**self.spec, "selector": selector, "template": self.template}}
 
     def _delete(self, path: str, collection: bool) -> tuple[int, Any]:
         if path.startswith(f"{PODS}/"):

@@ -147,3 +147,30 @@ def test_an_excused_estimate_does_not_excuse_an_observed_outage() -> None:
 def test_an_observed_drain_has_a_limit_in_a_tier_that_must_only_survive_upgrades() -> None:
     profile = policy("tiers: {standard: {survive: [upgrade], max_outage: 2s}}")
     assert observed_limit(profile, Row(name="shop/web"), [Scenario.DRAIN, Scenario.UPGRADE]).seconds == 2
+
+
+def test_a_request_has_the_limit_of_its_service_and_else_the_strictest() -> None:
+    tiers = {"shop/ro": "best-effort", "shop/rw": "critical", "shop/any": "standard"}
+    classes = {str(CART): {name: ServiceClass(tier) for name, tier in tiers.items()}}
+    of_roles = ClientLimits(policy(""), Settings(), "F-01", set(), classes)
+    assert [of_roles.of_probe(probe(CART, name)).seconds for name in (*tiers, "")] == [None, 0, 5, 0]
+    by_service = Application(CART.kind, CART.namespace, CART.name, "any")
+    assert [of_roles.of_traffic(app, None).seconds for app in (by_service, CART)] == [5, 0]
+
+
+def test_a_workload_without_a_service_has_the_tier_of_its_name() -> None:
+    bare = ClientLimits(policy("tiers: {critical: {match: [shop/cart]}}"), Settings(), "F-01", set(), {str(CART): {}})
+    assert bare.of_probe(probe(CART)) == (0, "max_outage of the tier critical")
+
+
+def test_only_the_outages_that_a_fault_intends_have_no_limit() -> None:
+    profile = policy("budgets: {F-01: {api-read: 2}}")
+    stopping = ClientLimits(profile, Settings(), "F-01", {"app", "api-write"}, {str(CART): {}})
+    probes = probe(CART), probe(kind="api-write"), probe(kind="api-read")
+    assert [stopping.of_probe(each).seconds for each in probes] == [None, None, 2]
+
+
+@pytest.mark.parametrize(("scenario", "seconds"), [(Scenario.ZONE, 20), (Scenario.SPOT, 20), (Scenario.BALANCER, 3)])
+def test_a_scenario_without_its_own_entry_has_that_of_the_nearest_fault(scenario: Scenario, seconds: float) -> None:
+    profile = policy("budgets: {F-46: {mongodb: 20}, F-20: {app: 3}}")
+    assert allowed_outage(profile, scenario, ServiceClass(system="mongodb")) == (seconds, "")

@@ -13,7 +13,7 @@ from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery
 from evenkeel.chaos import node_replacement, run
 from evenkeel.chaos.conclusion.record import ExperimentRecord, Stop
 from evenkeel.chaos.conclusion.summary import Conclusion
-from evenkeel.chaos.conclusion.verdict import decide
+from evenkeel.chaos.conclusion.verdict import decide, with_checks
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, checked
 
 APP = Target(name="app", kind="app", verdict=PASS, budget_s=5, requests=100, longest_outage_s=1)
@@ -87,6 +87,7 @@ def test_what_was_seen_to_go_wrong_fails(changes: dict[str, Any], reason: str) -
         ({"targets": (replace(APP, verdict=UNKNOWN, reason="a gap"),)}, "app: a gap"),
         ({"targets": (APP, replace(UNLIMITED, requests=0, reason="was not measured"))}, "reference: was not measured"),
         ({"hit_unprobed": True}, "the fault hit an application that was not probed"),
+        ({"unmeasured": ("Deployment shop/web",)}, "no request was sent to Deployment shop/web"),
         ({"targets": (UNLIMITED,)}, "no target had a recovery objective"),
         ({"targets": ()}, "nothing was measured"),
     ],
@@ -154,3 +155,18 @@ def test_a_starved_experiment_is_repeated_and_audited_once(
     result = run.run(Mock(), Mock(), Mock(), audits=audits)
     assert (result.verdict, [check.name for check in result.checks]) == (verdict, [note, "audits"])
     audits.before.assert_called_once()
+
+
+@pytest.mark.parametrize(
+    ("before", "check", "after", "reason"),
+    [
+        (PASS, checked("later", None, "new"), UNKNOWN, "new"),
+        (UNKNOWN, checked("later", False, "new"), FAIL, "new; old"),
+        (FAIL, checked("later", None, "new"), FAIL, "old"),
+        (NOT_APPLICABLE, checked("later", True, "new"), NOT_APPLICABLE, "old"),
+        (PASS, Check(name="note", verdict=FAIL, affects_verdict=False), PASS, "old"),
+    ],
+)
+def test_a_later_check_never_improves_a_verdict(before: Verdict, check: Check, after: Verdict, reason: str) -> None:
+    joined = with_checks(Result(name="pod-kill", verdict=before, reason="old"), [check])
+    assert (joined.verdict, joined.reason, joined.checks) == (after, reason, [check])

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.base.result.model import Window
+from evenkeel.base.result.model import Bucket, Window
 from evenkeel.chaos import edges, runner
 from evenkeel.chaos.conclusion import dependencies
 from evenkeel.chaos.edges import EdgeObservation
@@ -153,7 +153,15 @@ def test_a_dependency_is_not_soft_if_requests_of_the_locustfile_failed_while_it_
 ) -> None:
     run = selected(settings, *[EDGE, "reference/web=192.0.2.9:80"][:edge_count])
     windows = [Window(start="", end="", duration_s=9, failed=failed_in_fault)] if failed_in_fault else []
-    buy = Target(name="GET buy", kind="traffic", verdict=Verdict.UNKNOWN, failed=failed, outage_windows=windows)
+    timeline = [Bucket(-1, 0, failed - failed_in_fault), Bucket(1, 0, failed_in_fault)]
+    buy = Target(
+        name="GET buy",
+        kind="traffic",
+        verdict=Verdict.UNKNOWN,
+        failed=failed_in_fault,
+        outage_windows=windows,
+        timeline=timeline,
+    )
     outcome = concluded(run, during(0.01, 200), buy).dependencies[0]
     assert outcome.response == response
     assert ("GET buy" in outcome.evidence) == bool(failed)
