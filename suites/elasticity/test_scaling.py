@@ -19,9 +19,9 @@ from evenkeel.chaos.load.plugin import Load
 def test_service_scales_up_under_load(load: Load) -> None:
     """A service created for the run has an autoscaler on CPU; locust sends it many times as many requests as before.
     The times until the autoscaler reacts, until the first new pod and until enough pods are Ready, and until p95 stays
-    within its target for the rest of the peak must be within the policy's limits for ELA-01. Requests are sent on
-    schedule however slow the service is, and none may fail. If a Prometheus has the pods' readiness, it must show more
-    Ready pods too.
+    within its target for the rest of the peak must be within what the cluster's settings add up to, or the policy's
+    limits for ELA-01. Requests are sent on schedule however slow the service is, and none may fail. If a Prometheus has
+    the pods' readiness, it must show more Ready pods too.
     """
     load("autoscaling", "ELA-01")
 
@@ -37,7 +37,7 @@ def test_service_scales_up_under_load(load: Load) -> None:
 )
 def test_service_scales_down_after_load(load: Load) -> None:
     """This control uses the same run as ELA-01. After the load has ended, the service must be back at its minimum
-    within the policy's limit for ELA-02, but not before its stabilization window is over, and without scaling up again
+    within its objective, but not before its stabilization window is over, and without scaling up again
     in between. No request may fail. If a Prometheus has the pods' readiness, it must show fewer Ready pods too.
     """
     load("autoscaling", "ELA-02")

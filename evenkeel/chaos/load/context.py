@@ -20,6 +20,7 @@ from evenkeel.chaos.load import manifests
 from evenkeel.chaos.load.apply import Applier
 from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import Sampler, Workload, sample_workload
+from evenkeel.chaos.load.scaling_objectives import ScalingSettings
 from evenkeel.chaos.load.traffic import LocustProcess, Traffic, stop_traffic
 from evenkeel.chaos.procedure.preparation import NotStartedError
 from evenkeel.chaos.runner import find_experiment
@@ -73,6 +74,7 @@ class LoadContext:
     record_directory: Path  # where locust writes
     marks: list[TimelineMark] = field(default_factory=list)
     values: dict[str, float] = field(default_factory=dict)
+    scaling: ScalingSettings = field(default_factory=ScalingSettings)
     samplers: dict[str, Sampler] = field(default_factory=dict)  # by track
     traffic: dict[str, LocustProcess] = field(default_factory=dict)
 
@@ -241,4 +243,4 @@ class LoadContext:
                 service.seconds = locust.seconds()
                 service.traffic_ends_at = locust.expected_end(service.seconds[0].t) if service.seconds else None
             tracks.append(service)
-        return Recording(tracks=tracks, marks=self.marks, values=self.values)
+        return Recording(tracks=tracks, marks=self.marks, values=self.values, scaling=self.scaling)

@@ -8,6 +8,7 @@ from evenkeel.base.result.loads import Load, LoadMetric
 from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import printable
 from evenkeel.chaos.load.recording import END_OF_TIME, ServiceRecording, TimelineMark
+from evenkeel.chaos.load.scaling_objectives import Waits, describe_sum, total_s
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
 
 
@@ -85,15 +86,21 @@ class Evaluation:
         self.add_figure(name, f"{prefix}{stats.failed} of {stats.requests} requests failed", value, 0, detail=detail)
 
     def add_duration(
-        self, name: str, event: str, start: float, at: float | None, default_limit: float, kind: str = "recovered"
+        self, name: str, event: str, start: float, at: float | None, objective: float | Waits, kind: str = "recovered"
     ) -> None:
-        """Add the seconds from `start` until an event at `at`. The figure fails if the event never happened (None)."""
+        """Add the seconds from `start` until an event at `at`. The figure fails if the event never happened (None).
+
+        The profile may override `objective`. If it does not, the waits that make up the objective are shown beside it.
+        """
+        limit, detail = (total_s(objective), describe_sum(objective)) if isinstance(objective, Mapping) else (objective, "")
+        if self.limit(name, limit) != limit:
+            detail = ""
         if at is None:
-            self.add_figure(name, f"never: {event}", None, default_limit, unit="s", never=True)
+            self.add_figure(name, f"never: {event}", None, limit, unit="s", never=True, detail=detail)
             return
         message = f"{event} after {at - start:.1f} s"
         self.marks.append(TimelineMark(at=at, kind=kind, what=message))
-        self.add_figure(name, message, round(at - start, 2), default_limit, unit="s")
+        self.add_figure(name, message, round(at - start, 2), limit, unit="s", detail=detail)
 
 
 def verdict(figures: Sequence[LoadMetric], inconclusive_reason: str = "") -> tuple[Verdict, str]:

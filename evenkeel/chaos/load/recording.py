@@ -10,6 +10,7 @@ import msgspec
 
 from evenkeel.chaos.load import generator
 from evenkeel.chaos.load.sampler import WorkloadSample
+from evenkeel.chaos.load.scaling_objectives import ScalingSettings
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 from evenkeel.chaos.load.traffic import Traffic
 from evenkeel.chaos.observing.poll_history import PollHistory
@@ -64,13 +65,15 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
             since -= 1
         return float(since) if end - since >= MIN_RECOVERED_S else None
 
+    def scaling_steps(self, start: float, end: float = END_OF_TIME) -> list[int]:
+        """Return each change of the desired replica count in the period."""
+        samples = self.samples_between(start, end)
+        sizes = [sample.desired_replicas for sample in samples if sample.desired_replicas is not None]
+        return [b - a for a, b in pairwise(sizes) if b != a]
+
     def direction_changes(self, start: float) -> int:
         """Return how often the desired replica count changed direction after `start`."""
-        sizes = [
-            sample.desired_replicas for sample in self.samples_between(start) if sample.desired_replicas is not None
-        ]
-        steps = [b - a for a, b in pairwise(sizes) if b != a]
-        return sum((a > 0) != (b > 0) for a, b in pairwise(steps))
+        return sum((a > 0) != (b > 0) for a, b in pairwise(self.scaling_steps(start)))
 
     def traffic_gap(self, ended: float = END_OF_TIME) -> str:
         """Return why the traffic record is incomplete, or an empty string if it is complete.
@@ -118,6 +121,7 @@ class Recording(msgspec.Struct, kw_only=True):
     tracks: list[ServiceRecording] = []
     marks: list[TimelineMark] = []
     values: dict[str, float] = {}  # other measurements of the scenario
+    scaling: ScalingSettings = ScalingSettings()  # of the service under test, if it has an autoscaler
 
     @property
     def subject(self) -> ServiceRecording:

@@ -85,6 +85,16 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
     def __str__(self) -> str:
         return f"{self.namespace}/{self.deployment}"
 
+    @property
+    def deployment_path(self) -> str:
+        """The API path of the Deployment."""
+        return resource_path("apps/v1/deployments", self.namespace, self.deployment)
+
+    @property
+    def scaler_path(self) -> str:
+        """The API path of its HorizontalPodAutoscaler."""
+        return resource_path("autoscaling/v2/horizontalpodautoscalers", self.namespace, self.scaler)
+
 
 def sample_workload(rest: Rest, workload: Workload, cores: Mapping[str, float] | None = None) -> WorkloadSample:
     """Read the Deployment's current state. `cores` is the CPU use by pod name.
@@ -94,13 +104,12 @@ def sample_workload(rest: Rest, workload: Workload, cores: Mapping[str, float] |
     """
     at = time.monotonic()
     namespace = workload.namespace
-    path = resource_path("apps/v1/deployments", namespace, workload.deployment)
-    deployment = rest.get(path, Deployment, timeout_s=REQUEST_TIMEOUT_S)
+    deployment = rest.get(workload.deployment_path, Deployment, timeout_s=REQUEST_TIMEOUT_S)
     pods = rest.items(resource_path("pods", namespace), Pod, timeout_s=REQUEST_TIMEOUT_S)
     hpa_replicas = replica_set_sizes = serving = None
     if workload.scaler:
-        path = resource_path("autoscaling/v2/horizontalpodautoscalers", namespace, workload.scaler)
-        hpa_replicas = rest.get(path, HorizontalPodAutoscaler, timeout_s=REQUEST_TIMEOUT_S).status.desired_replicas
+        scaler = rest.get(workload.scaler_path, HorizontalPodAutoscaler, timeout_s=REQUEST_TIMEOUT_S)
+        hpa_replicas = scaler.status.desired_replicas
     if workload.rollout:
         # Read after the pods: an old ReplicaSet is scaled down before the replacing pod is created.
         replica_set_sizes = replicas_by_revision(rest, namespace, timeout_s=REQUEST_TIMEOUT_S)

@@ -10,7 +10,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -176,12 +176,14 @@ class LocustProcess:
             f"{' / '.join(log_tail) or 'no output'}"
         )
 
-    def wait(self) -> None:
-        """Wait until Locust exits. Stop it if that takes 60 s longer than the traffic's duration."""
-        try:
-            self._process.wait(self.traffic.duration_s + 60)
-        except subprocess.TimeoutExpired:
-            self.stop()
+    def wait(self, until: Callable[[], bool] = lambda: False) -> None:
+        """Wait until Locust exits. Stop it when `until` holds, or 60 s after the traffic's duration."""
+        for _ in attempts(self.traffic.duration_s + 60, every_s=0.1):
+            if not self.alive:
+                return
+            if until():
+                break
+        self.stop()
 
     def stop(self) -> None:
         """Stop Locust and all processes of its group."""

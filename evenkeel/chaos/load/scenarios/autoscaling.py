@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
-from typing import Any
+
+from msgspec.structs import replace
 
 from evenkeel.chaos.load import scaling_confirmation
 from evenkeel.chaos.load.context import LoadContext, LoadTestError
 from evenkeel.chaos.load.evaluation import Evaluation
-from evenkeel.chaos.load.recording import Recording, ServiceRecording
-from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.sampler import Workload, WorkloadSample
+from evenkeel.chaos.load.scaling_objectives import read_settings, total_s
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, LoadScenario
 from evenkeel.chaos.load.traffic import Traffic
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
@@ -28,16 +31,12 @@ MAX_REPLICAS = 4  # more pods that start together slow down those that serve, wh
 PEAK_RATE = 10.0  # requests a second
 BASE_RATE = 1.0
 LATENCY_TARGET_S = 0.5  # the limit of p95 latency
-PEAK_DURATION_S = 60.0
+WARMUP_S = 6.0
+SETTLED_S = 20.0  # at the minimum: the removed pods end, Prometheus notices, and the autoscaler decides again
 # For the user's own service, whose autoscaler probably has the default stabilization window of 300 s.
 OWN_SERVICE_WARMUP_S = 20.0
 OWN_SERVICE_PEAK_DURATION_S = 240.0
 OWN_SERVICE_COOLDOWN_S = 420.0
-TRAFFIC_BY_VARIANT: dict[str, dict[str, Any]] = {
-    "reference": {"shape": "step", "warm": 6, "hold": PEAK_DURATION_S, "cool": 60},
-    "no-requests": {"shape": "step", "warm": 4, "hold": 30, "cool": 1},
-    "hasty": {"shape": "sawtooth", "warm": 4, "hold": 120, "cool": 20},
-}
 
 
 class Autoscaling(LoadScenario):
@@ -55,31 +54,8 @@ class Autoscaling(LoadScenario):
     estimated_duration_s = 175
 
     def run(self, context: LoadContext) -> None:
-        if context.variant == OWN_SERVICE_VARIANT:
-            subject, traffic = _watch_own_service(context)
-        else:
-            deployment, service = context.manifest()
-            container = deployment["spec"]["template"]["spec"]["containers"][0]
-            container["resources"]["requests"]["cpu"] = f"{POD_CPU_REQUEST_MILLICORES}m"
-            container["resources"]["limits"]["cpu"] = POD_CPU_LIMIT
-            if context.variant == "no-requests":
-                container["resources"] = {}
-            (scaler,) = context.manifest("scaler", window=0 if context.variant == "hasty" else STABILIZATION_WINDOW_S)
-            scaler["spec"]["maxReplicas"] = MIN_REPLICAS
-            subject = context.deploy(deployment, service, scaler, scaler="subject")
-            target_percent = scaler["spec"]["metrics"][0]["resource"]["target"]["averageUtilization"]
-            _wait_until_idle(context, subject, target_cores=POD_CPU_REQUEST_MILLICORES / 1000 * target_percent / 100)
-            scaler["spec"]["maxReplicas"] = MAX_REPLICAS
-            context.apply(scaler)
-            traffic = Traffic(
-                user="cpu",
-                host=context.node_port_url(),
-                peak=PEAK_RATE,
-                base=BASE_RATE,
-                per_user=BASE_RATE,
-                parameters={"work": WORK_PER_REQUEST},
-                **TRAFFIC_BY_VARIANT[context.variant],
-            )
+        own_service = context.variant == OWN_SERVICE_VARIANT
+        subject, traffic = _watch_own_service(context) if own_service else _deploy_service(context)
         context.values["hold_s"] = traffic.hold
         locust = context.start_traffic(subject.deployment, traffic)
         context.wait(
@@ -87,39 +63,58 @@ class Autoscaling(LoadScenario):
         )
         peak_start = next(float(s.t) for s in locust.seconds() if s.planned_requests >= traffic.peak)
         context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)
-        locust.wait()
+        samples = context.samplers[subject.deployment].samples
+        locust.wait(until=lambda: not own_service and _has_settled(samples, peak_start + traffic.hold))
         context.mark("ended", "the observation ends")
         scaling_confirmation.record(context, subject, peak_start)
 
     def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
-        track = recording.subject
         peak_start, _ = recording.span
         peak_end = peak_start + recording.values["hold_s"]
-        min_replicas = int(recording.values.get("least", MIN_REPLICAS))
-        sizes = [sample.desired_replicas or 0 for sample in track.samples_between(peak_start, peak_end)] or [0]
-        _evaluate_scale_up(track, peak_start, peak_end, sizes, evaluation)
-        scaling_confirmation.evaluate_scale_up(recording, evaluation)
+        peak = recording.subject.samples_between(peak_start, peak_end)
+        sizes = [sample.desired_replicas or 0 for sample in peak] or [0]
+        _evaluate_scale_up(recording, peak_end, sizes, evaluation)
         evaluation.control = "ELA-02"
-        if sizes[-1] <= min_replicas:
-            evaluation.add_figure("shrunk", "it did not scale up, so it could not scale down", None, 0)
-            return
-        scaled_down_at = track.first_time(
-            peak_end + 1, lambda sample: sample.desired_replicas == sample.total == min_replicas
-        )
-        evaluation.add_duration("shrunk", f"it was back at {min_replicas} pods", peak_end, scaled_down_at, 60)
-        scaling_confirmation.evaluate_scale_down(recording, evaluation)
-        evaluation.add_errors("error-ratio", track, peak_end, prefix="while it scaled down: ", ratio=True)
-        direction_changes = track.direction_changes(peak_start)
-        evaluation.add_figure(
-            "turns", f"the number of replicas changed direction {direction_changes} time(s)", direction_changes, 1
-        )
-        decided_at = track.first_time(peak_end + 1, lambda sample: (sample.desired_replicas or sizes[-1]) < sizes[-1])
-        if decided_at is not None and "least" not in recording.values:  # the user's own window is not known
-            waited = round(decided_at - peak_end, 2)
-            description = f"it began to scale down {waited:.1f} s after the load had ended"
-            evaluation.add_figure(
-                "window-kept", description, waited, STABILIZATION_WINDOW_S - 1, unit="s", at_least=True
-            )
+        _evaluate_scale_down(recording, peak_end, sizes[-1], evaluation)
+
+
+def _deploy_service(context: LoadContext) -> tuple[Workload, Traffic]:
+    """Deploy a service with an autoscaler, and return it with traffic that lasts as long as its objectives need."""
+    deployment, service = context.manifest()
+    container = deployment["spec"]["template"]["spec"]["containers"][0]
+    container["resources"]["requests"]["cpu"] = f"{POD_CPU_REQUEST_MILLICORES}m"
+    container["resources"]["limits"]["cpu"] = POD_CPU_LIMIT
+    if context.variant == "no-requests":
+        container["resources"] = {}
+    (scaler,) = context.manifest("scaler", window=0 if context.variant == "hasty" else STABILIZATION_WINDOW_S)
+    scaler["spec"]["maxReplicas"] = MIN_REPLICAS
+    subject = context.deploy(deployment, service, scaler, scaler="subject")
+    target_percent = scaler["spec"]["metrics"][0]["resource"]["target"]["averageUtilization"]
+    _wait_until_idle(context, subject, target_cores=POD_CPU_REQUEST_MILLICORES / 1000 * target_percent / 100)
+    scaler["spec"]["maxReplicas"] = MAX_REPLICAS
+    context.apply(scaler)
+    scaling = context.scaling = read_settings(context.rest, subject)
+    most_steps = MAX_REPLICAS - MIN_REPLICAS
+    traffic = Traffic(
+        user="cpu",
+        shape="step",
+        host=context.node_port_url(),
+        peak=PEAK_RATE,
+        base=BASE_RATE,
+        per_user=BASE_RATE,
+        parameters={"work": WORK_PER_REQUEST},
+        warm=WARMUP_S,
+        hold=total_s(scaling.until_decision(scaling.up, most_steps)),
+        cool=total_s(scaling.until_decision(scaling.down, most_steps)) + SETTLED_S,
+    )
+    return subject, replace(traffic, shape="sawtooth", hold=120) if context.variant == "hasty" else traffic
+
+
+def _has_settled(samples: Sequence[WorkloadSample], peak_end: float) -> bool:
+    """Return whether the service has been at its minimum for `SETTLED_S` since the end of the peak."""
+    since = samples[-1].at - SETTLED_S
+    recent = [sample for sample in samples if sample.at >= since]
+    return since >= peak_end and all(sample.desired_replicas == sample.total == MIN_REPLICAS for sample in recent)
 
 
 def _wait_until_idle(context: LoadContext, subject: Workload, target_cores: float) -> None:
@@ -133,26 +128,58 @@ def _wait_until_idle(context: LoadContext, subject: Workload, target_cores: floa
         context.wait(f"{subject} is idle", is_idle, IDLE_TIMEOUT_S, every_s=0.5)
 
 
-def _evaluate_scale_up(
-    track: ServiceRecording, peak_start: float, peak_end: float, sizes: list[int], evaluation: Evaluation
-) -> None:
+def _evaluate_scale_up(recording: Recording, peak_end: float, sizes: list[int], evaluation: Evaluation) -> None:
     """Add the figures of scaling up, between the start and the end of the peak load."""
+    track = recording.subject
+    scaling = recording.scaling
+    peak_start, _ = recording.span
     before = track.samples_between(end=peak_start)
     final = sizes[-1]
     initial = before[-1].total if before else MIN_REPLICAS
     decided_at = track.first_time(peak_start, lambda sample: (sample.hpa_desired_replicas or 0) > initial)
-    all_ready_at = track.first_time(peak_start, lambda sample: sample.ready >= final > initial)
-    evaluation.add_duration("decision", "the autoscaler asked for more pods", peak_start, decided_at, 35, "detected")
+    event = "the autoscaler asked for more pods"
+    evaluation.add_duration("decision", event, peak_start, decided_at, scaling.until_decision(scaling.up), "detected")
     first_ready_at = track.first_time(peak_start, lambda sample: sample.ready > initial)
-    evaluation.add_duration("first-pod-ready", "a new pod was Ready", peak_start, first_ready_at, 45, "acted")
-    evaluation.add_duration("enough-pods", f"all {final} pods were Ready", peak_start, all_ready_at, 60)
+    event = "a new pod was Ready"
+    evaluation.add_duration("first-pod-ready", event, peak_start, first_ready_at, scaling.until_ready(), "acted")
+    all_ready_at = track.first_time(peak_start, lambda sample: sample.ready >= final > initial)
+    until_all_ready = scaling.until_ready(len(track.scaling_steps(peak_start, peak_end)))
+    evaluation.add_duration("enough-pods", f"all {final} pods were Ready", peak_start, all_ready_at, until_all_ready)
     target = evaluation.latency_target_s = evaluation.limit("latency-target", LATENCY_TARGET_S)
     recovered_at = None if all_ready_at is None else track.latency_recovery_time(peak_start, peak_end, target)
     event = f"p95 was within {target:g} s for the rest of the peak"
-    evaluation.add_duration("latency-back", event, peak_start, recovered_at, 60)
+    evaluation.add_duration("latency-back", event, peak_start, recovered_at, until_all_ready)
     evaluation.add_errors("error-ratio", track, peak_start, peak_end, prefix="while it scaled up: ", ratio=True)
     description = f"at most {max(sizes)} pods were asked for, and {final} in the end"
     evaluation.add_figure("overshoot", description, max(sizes) - final, 2, unit="pods")
+    scaling_confirmation.evaluate_scale_up(recording, evaluation)
+
+
+def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, evaluation: Evaluation) -> None:
+    """Add the figures of scaling down from `peak_size` replicas, after the end of the peak load."""
+    track = recording.subject
+    peak_start, ended = recording.span
+    min_replicas = int(recording.values.get("least", MIN_REPLICAS))
+    if peak_size <= min_replicas:
+        evaluation.add_figure("shrunk", "it did not scale up, so it could not scale down", None, 0)
+        return
+    shrunk_at = track.first_time(peak_end + 1, lambda sample: sample.desired_replicas == sample.total == min_replicas)
+    steps = len(track.scaling_steps(peak_end)) + (shrunk_at is None)  # one more is due
+    waits = recording.scaling.until_decision(recording.scaling.down, steps)
+    if shrunk_at is None and ended - peak_end < evaluation.limit("shrunk", total_s(waits)):
+        description = f"the observation ended {ended - peak_end:.0f} s after the load, before it had to scale down"
+        evaluation.add_figure("shrunk", description, None, total_s(waits), unit="s")
+    else:
+        evaluation.add_duration("shrunk", f"it was back at {min_replicas} pods", peak_end, shrunk_at, waits)
+        scaling_confirmation.evaluate_scale_down(recording, evaluation)
+    evaluation.add_errors("error-ratio", track, peak_end, prefix="while it scaled down: ", ratio=True)
+    turns = track.direction_changes(peak_start)
+    evaluation.add_figure("turns", f"the number of replicas changed direction {turns} time(s)", turns, 1)
+    decided_at = track.first_time(peak_end + 1, lambda sample: (sample.desired_replicas or peak_size) < peak_size)
+    if decided_at is not None and "least" not in recording.values:  # the user's own window may be shorter
+        waited = round(decided_at - peak_end, 2)
+        description = f"it began to scale down {waited:.1f} s after the load had ended"
+        evaluation.add_figure("window-kept", description, waited, STABILIZATION_WINDOW_S - 1, unit="s", at_least=True)
 
 
 def _watch_own_service(context: LoadContext) -> tuple[Workload, Traffic]:
@@ -173,6 +200,7 @@ def _watch_own_service(context: LoadContext) -> tuple[Workload, Traffic]:
         raise LoadTestError(f"no HorizontalPodAutoscaler in {app.namespace} scales {app.name}: create one first")
     context.values["least"] = scaler.min_replicas
     subject = Workload(namespace=app.namespace, deployment=app.name, scaler=scaler.name)
+    context.scaling = read_settings(context.rest, subject)
     context.watch(subject, every_s=1.0)
     return subject, Traffic(
         shape="step",
