@@ -6,6 +6,8 @@ import logging
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from msgspec.structs import replace
+
 from evenkeel.base.profile import ProfileError
 from evenkeel.chaos import progress
 from evenkeel.chaos.checks.audits import Audits
@@ -49,12 +51,13 @@ def run(
     if audits is not None:
         audits.before()
     conclusion, repeatable = _attempt(experiment, settings, fault)
-    if may_repeat and repeatable and conclusion.record.starvation and conclusion.result().verdict == UNKNOWN:
+    starved = bool(conclusion.record.starvation) and conclusion.result().verdict == UNKNOWN
+    if repeated := may_repeat and repeatable and starved:
         progress.report(f"{conclusion.record.starvation}; trying once more")
         conclusion = _choose_attempt(conclusion, _attempt(experiment, settings, fault)[0])
     if audits is not None and conclusion.record.injected:
         conclusion = conclusion.with_audit(audits.after())
-    return conclusion.result()
+    return replace(conclusion.result(), repeated=repeated)
 
 
 def _choose_attempt(first: Conclusion, second: Conclusion) -> Conclusion:

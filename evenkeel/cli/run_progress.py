@@ -62,6 +62,8 @@ class Progress(SessionWatcher):
                 self._audited[control["verdict"]] += 1
         elif properties.keys() & MEASUREMENT_PROPERTIES.keys():
             self._print(control["verdict"], f"{control['id']} {control['title']}", f" ({self._seconds:.0f} s)")
+            if any(isinstance(value, dict) and value.get("repeated") for _, value in report.user_properties):
+                self._print("", wording.REPEATED)
         else:
             self._write("")
 

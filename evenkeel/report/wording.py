@@ -41,6 +41,7 @@ LAYERS = {
     "elasticity": "Elasticity",
     TESTS_LAYER: "pytest",
 }
+REPEATED = "repeated once, because the machine was starved"
 SEVERITIES = ("critical", "high", "medium", "low", "info")
 
 

@@ -75,7 +75,7 @@ def test_a_miss_on_a_starved_machine_is_retried_once_and_then_unknown(
     share_machine(monkeypatch, other=1)
     api.app_outage_s = 1.0
     result = runner.run("pod-kill", settings)
-    assert (result.verdict, kills(api)) == ("unknown", 2)
+    assert (result.verdict, kills(api), result.repeated) == ("unknown", 2, True)
     assert "other work used 50% of the CPUs" in result.reason
     assert "first-attempt" in [check.name for check in result.checks]
 

@@ -18,7 +18,8 @@ from evenkeel.lab.artifacts import prepare
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import CONTROL_PLANE, NAME, LabHome, Topology
 from evenkeel.lab.machines import cgroups, fabric
-from evenkeel.lab.machines.node import CONTROL_PLANE_CPU_WEIGHT
+from evenkeel.lab.machines.node import CONTROL_PLANE_CPU_WEIGHT, WORKER_CPU_WEIGHT
+from evenkeel.lab.network.balancers import BALANCER_CPU_WEIGHT
 from tests.lab.waiting import wait
 
 pytestmark = pytest.mark.lab
@@ -40,8 +41,8 @@ def test_cpu_weight_of_the_lab_is_the_sum_of_its_machines_weights(lab: Lab) -> N
     usual = (("cpu.shares", 1024), ("cpu.weight", 100))
     files = [(tree / NAME / name, one) for tree in cgroups.hierarchies() for name, one in usual]
     shares = {int(file.read_text()) / one for file, one in files if file.exists()}
-    weights = [CONTROL_PLANE_CPU_WEIGHT if node.role == CONTROL_PLANE else 1 for node in lab.nodes()]
-    assert shares == {sum(weights) + len(lab.balancers())}
+    weights = [CONTROL_PLANE_CPU_WEIGHT if node.role == CONTROL_PLANE else WORKER_CPU_WEIGHT for node in lab.nodes()]
+    assert shares == {sum(weights) + BALANCER_CPU_WEIGHT * len(lab.balancers())}
 
 
 def test_second_lab_with_another_topology_is_refused(lab: Lab) -> None:

@@ -104,6 +104,7 @@ class Load(Struct, kw_only=True):
     verdict: Verdict
     reason: Annotated[str, Meta(description="why it failed or could not be evaluated")] = ""
     reason_code: ReasonCodeField = ReasonCode.NONE
+    repeated: Annotated[bool, Meta(description="it ran twice, because the machine was starved at first")] = False
     started: Timestamp | None = None
     time_origin: Annotated[Timestamp | None, Meta(description="the time from which `t_s` is counted")] = field(
         default=None, name="zero"

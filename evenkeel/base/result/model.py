@@ -453,6 +453,7 @@ class Experiment(Struct, kw_only=True):
         default="", name="stopped"
     )
     starvation: Annotated[str, Meta(description="how other processes starved the nodes' host, if they did")] = ""
+    repeated: Annotated[bool, Meta(description="it ran twice, because the machine was starved at first")] = False
     proof: Proof = Proof()
     started: Annotated[Timestamp | None, Meta(description="preflight began")] = None
     injected: Annotated[Timestamp | None, Meta(description="the fault was injected; null: it never was")] = None

@@ -92,9 +92,8 @@ class Evaluation:
 
         The profile may override `objective`. If it does not, the waits that make up the objective are shown beside it.
         """
-        limit, detail = (total_s(objective), describe_sum(objective)) if isinstance(objective, Mapping) else (objective, "")
-        if self.limit(name, limit) != limit:
-            detail = ""
+        limit = total_s(objective) if isinstance(objective, Mapping) else objective
+        detail = describe_sum(objective) if isinstance(objective, Mapping) and self.limit(name, limit) == limit else ""
         if at is None:
             self.add_figure(name, f"never: {event}", None, limit, unit="s", never=True, detail=detail)
             return

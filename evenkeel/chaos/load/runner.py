@@ -6,7 +6,6 @@ import secrets
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
-from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -18,7 +17,7 @@ from evenkeel.base.result.loads import LoadEvent, LoadMetric
 from evenkeel.base.result.model import NEEDS_CLUSTER
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import access, safety_session, starvation
+from evenkeel.chaos import access, progress, safety_session, starvation
 from evenkeel.chaos.load import catalogue, own_traffic
 from evenkeel.chaos.load.catalogue import UsageError
 from evenkeel.chaos.load.context import SERVICE_UNDER_TEST, LoadContext, NotApplicableError, node_port_url
@@ -78,9 +77,9 @@ def run(name_or_control: str, settings: Settings, variant: str = "") -> Result:
     first, starved = _attempt(name_or_control, settings, variant)
     if not starved:
         return first
+    progress.report("the machine was starved; trying once more")
     second, _ = _attempt(name_or_control, settings, variant)
-    second.reason += f" (first attempt: {first.reason})"
-    return second
+    return msgspec.structs.replace(second, repeated=True, reason=f"{second.reason} (first attempt: {first.reason})")
 
 
 def _attempt(name_or_control: str, settings: Settings, variant: str) -> tuple[Result, bool]:
@@ -142,13 +141,11 @@ def _attempt(name_or_control: str, settings: Settings, variant: str) -> tuple[Re
     result.finished = timestamp(time.time())
     if recording is None:
         return result, False
-    judge = partial(complete_result, result, scenario, recording, profile, own_figures)
-    judged = judge()
     contention = starvation.contention(cpu_usage)
-    if judged.verdict != FAIL or contention is None or not contention.starved:
-        return judged, False
-    starved = judge(contention)
-    return starved, starved.verdict == UNKNOWN
+    starved_by = contention if contention is not None and contention.starved else None
+    result = complete_result(result, scenario, recording, profile, own_figures, starved_by)
+    # A test without figures did not run to its end, and its changes may still be in place.
+    return result, starved_by is not None and result.verdict == UNKNOWN and bool(result.metrics)
 
 
 def _unless_starved(figure: LoadMetric, contention: starvation.Contention) -> LoadMetric:

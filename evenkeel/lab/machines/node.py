@@ -25,6 +25,8 @@ PATH = f"{BINARIES}:/usr/sbin:/usr/bin:/sbin:/bin"
 _ENVIRONMENT = {"PATH": PATH, "HOME": "/root", "KUBECONFIG": "/etc/kubernetes/admin.conf"}
 # A real control-plane node shares no CPUs with workers. Here, starting pods would otherwise slow every API server.
 CONTROL_PLANE_CPU_WEIGHT = 4
+# Every node reacts to a deleted pod. With a weight of 1, the worker that starts its replacement waits for the others.
+WORKER_CPU_WEIGHT = 3
 _BOOT_SCRIPT = Path(__file__).with_name("boot.sh")
 _DATABASES = ("meta.db", "metadata.db")
 
@@ -75,9 +77,8 @@ def power_on(spec: LabSpec, node: Node) -> Boot:
         "NODE_ROUTES": " ".join(f"{other.pod_cidr}={other.address}" for other in spec.nodes if other != node),
     }
     services = [f"/run/service/{service}" for service in SERVICES]
-    return power.switch_on(
-        node, _BOOT_SCRIPT, environment, services, CONTROL_PLANE_CPU_WEIGHT if node.is_control_plane else 1
-    )
+    weight = CONTROL_PLANE_CPU_WEIGHT if node.is_control_plane else WORKER_CPU_WEIGHT
+    return power.switch_on(node, _BOOT_SCRIPT, environment, services, weight)
 
 
 def require_boot(node: Node) -> Boot:

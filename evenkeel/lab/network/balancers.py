@@ -17,6 +17,8 @@ from evenkeel.lab.layout import VIRTUAL_IP, Machine
 from evenkeel.lab.machines import power
 from evenkeel.lab.spec import LabSpec
 
+BALANCER_CPU_WEIGHT = 3  # that of a worker, so that starting pods do not delay the health checks
+
 
 def write_config(spec: LabSpec, balancer: Machine) -> None:
     """Write a load balancer's configuration, and copy the API servers' CA certificate, which must already exist.
@@ -36,7 +38,7 @@ def start(spec: LabSpec, balancer: Machine) -> None:
         "SERVICES": str(balancer.root / "services"),
     }
     services = [_service_path(balancer, name) for name in ("haproxy", "keepalived")]
-    boot = power.switch_on(balancer, power.APPLIANCE_SCRIPT, environment, services)
+    boot = power.switch_on(balancer, power.APPLIANCE_SCRIPT, environment, services, BALANCER_CPU_WEIGHT)
     for service in services:
         power.control_service(spec.artifacts, boot, "start", service)
 

@@ -39,13 +39,17 @@ def results(run: Run) -> list[Result]:
 
 def _describe_fault(fault: Experiment) -> str:
     title = f"{fault.title or fault.name}{' (simulated)' if fault.simulated else ''}"
-    return f"{fault.fault} {title}: {wording.deciding_reason(fault)}".lstrip()
+    return f"{fault.fault} {title}{_repetition(fault)}: {wording.deciding_reason(fault)}".lstrip()
 
 
 def _describe_load(load: Load) -> str:
     judged = [metric.what for metric in load.metrics if metric.budget is not None and metric.what]
     outcome = load.reason if load.verdict is not Verdict.PASS and load.reason else "; ".join(judged) or load.reason
-    return f"Load: {load.title or load.name}: {outcome}".removesuffix(": ")
+    return f"Load: {load.title or load.name}{_repetition(load)}: {outcome}".removesuffix(": ")
+
+
+def _repetition(result: Experiment | Load) -> str:
+    return f" ({wording.REPEATED})" if result.repeated else ""
 
 
 def print_results(run: Run, measured: Sequence[Result], console: BufferedConsole, count: int | None = None) -> None:

@@ -16,6 +16,7 @@ from evenkeel.chaos.safety import run_namespace
 from evenkeel.chaos.settings import Settings
 from tests.chaos.load.simulated import SimulatedCluster
 from tests.chaos.prober.local_server import LocalServer
+from tests.chaos.test_starvation import share_machine
 
 pytestmark = pytest.mark.integration
 
@@ -61,6 +62,16 @@ def test_scenario_is_evaluated_and_leaves_nothing(
     assert locust_processes() == []
     assert result.series[0].points
     assert result.events[0].kind == "load"
+
+
+@pytest.mark.parametrize(("other_cpus", "repeated"), [(1, True), (0, False)])
+def test_a_late_generator_is_given_a_second_attempt_only_on_a_starved_machine(
+    other_cpus: float, repeated: bool, service: LocalServer, settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    share_machine(monkeypatch, other=other_cpus)
+    monkeypatch.setattr("evenkeel.chaos.load.generator.MAX_TIMER_LAG_S", 0.0)
+    result = runner.run("manual-scaling", settings)
+    assert (result.verdict, result.repeated) == ("unknown", repeated)
 
 
 def test_load_tests_of_a_run_share_a_namespace_and_leave_none(

@@ -94,7 +94,6 @@ def _deploy_service(context: LoadContext) -> tuple[Workload, Traffic]:
     scaler["spec"]["maxReplicas"] = MAX_REPLICAS
     context.apply(scaler)
     scaling = context.scaling = read_settings(context.rest, subject)
-    most_steps = MAX_REPLICAS - MIN_REPLICAS
     traffic = Traffic(
         user="cpu",
         shape="step",
@@ -104,8 +103,8 @@ def _deploy_service(context: LoadContext) -> tuple[Workload, Traffic]:
         per_user=BASE_RATE,
         parameters={"work": WORK_PER_REQUEST},
         warm=WARMUP_S,
-        hold=total_s(scaling.until_decision(scaling.up, most_steps)),
-        cool=total_s(scaling.until_decision(scaling.down, most_steps)) + SETTLED_S,
+        hold=total_s(scaling.until_ready()),
+        cool=total_s(scaling.until_decision(scaling.down, steps=MAX_REPLICAS - MIN_REPLICAS)) + SETTLED_S,
     )
     return subject, replace(traffic, shape="sawtooth", hold=120) if context.variant == "hasty" else traffic
 
