@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from evenkeel.chaos import runner
 from evenkeel.chaos.procedure import preparation
 from evenkeel.chaos.settings import Settings
+from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.testing import Chaos
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import SERVICES, create_service
@@ -81,6 +82,9 @@ def test_a_tier_that_names_a_service_applies_to_locust(
     api.objects[f"{SERVICES}/storefront"]["metadata"]["namespace"] = "reference"
     if modelled:
         api.objects["/api/v1/namespaces/reference"] = {"metadata": {"name": "reference"}}
+        for kind in ALL_KINDS:  # the fake serves only the kinds that faults need
+            prefix = f"/apis/{kind.group}" if kind.group else "/api"
+            api.objects[f"{prefix}/{kind.version}/namespaces/reference/{kind.plural}"] = {"items": []}
         monkeypatch.delattr("evenkeel.chaos.outage_limit._classes_by_selector")
     experiment, fault = runner.find_experiment("pod-kill")
     settings = with_policy("tiers: {gold: {match: [reference/storefront], max_outage: 2s}}")
