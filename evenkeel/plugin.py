@@ -9,9 +9,7 @@ In every other run it adds one option and imports nothing.
 
 from __future__ import annotations
 
-import copy
-from collections.abc import Generator
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, cast
 
 import pytest
 
@@ -38,17 +36,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_load_initial_conftests(
-    early_config: pytest.Config, parser: pytest.Parser, args: list[str]
-) -> Generator[None, Any, Any]:
-    """Load Evenkeel's plugins after the project's conftest files, so that the project's options win a name conflict."""
-    loaded = yield
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """With `--evenkeel`, load Evenkeel's plugins."""
     if early_config.known_args_namespace.evenkeel:
         for part in PARTS:
             early_config.pluginmanager.import_plugin(part)
-        early_config.known_args_namespace = parser.parse_known_args(args, namespace=copy.copy(early_config.option))
-    return loaded
 
 
 @pytest.hookimpl(tryfirst=True)

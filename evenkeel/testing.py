@@ -23,14 +23,13 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.model import Experiment, Verdict
-from evenkeel.plugin import PARTS
 
 if TYPE_CHECKING:
     from evenkeel.chaos.settings import Settings
 
 __all__ = ["Chaos", "Outcome", "RequestStats", "chaos"]
 
-pytest_plugins = PARTS
+pytest_plugins = ["evenkeel.guest"]
 
 ZONE_FAULT = "F-09"
 _HEADLINES = {
@@ -121,10 +120,12 @@ class Chaos:
             ValueError: `max_outage_s` is negative or not finite.
         """
         __tracebackhide__ = True
+        from evenkeel.audit.plugin import get_session
         from evenkeel.cli.chaos_text import result_text
 
         if max_outage_s is not None and not 0 <= max_outage_s < math.inf:
             raise ValueError(f"max_outage_s={max_outage_s} is not a limit: give a finite number of seconds, at least 0")
+        get_session(self._request.config).check_target()
         arguments = {
             "app": app,
             "edges": edges,
@@ -167,21 +168,20 @@ class Chaos:
 @pytest.fixture
 def chaos(request: pytest.FixtureRequest) -> Iterator[Chaos]:
     """Provide a `Chaos` for the selected cluster. The test is skipped without `--allow-disruption`."""
-    from evenkeel.audit.plugin import get_session
-    from evenkeel.chaos.plugin import settings_from_options
+    from evenkeel.audit.pytest_options import usable_flag
 
-    # Evenkeel's other fixtures are not used, because the project may have its own `cluster`.
-    session = get_session(request.config)
-    if session.input.cluster is None or not session.option("allow_disruption"):
-        pytest.skip("it disrupts a cluster: permit that with --allow-disruption --context NAME")
+    config = request.config
+    if not config.getoption("evenkeel_allow_disruption", default=False):
+        permission, context = usable_flag(config, "allow_disruption"), usable_flag(config, "context")
+        pytest.skip(f"it disrupts a cluster: permit that with {permission} {context} NAME")
     monkey = sys.modules.get("gevent.monkey")
     if monkey is not None and monkey.is_module_patched("threading"):
         pytest.fail(
             "gevent has replaced the threads that guard a fault: pass the locustfile's path instead of importing it",
             pytrace=False,
         )
-    from evenkeel.chaos import runner
+    from evenkeel.chaos import plugin, runner
 
-    settings = settings_from_options(session.input.cluster, request.config)
+    settings = plugin.prepare(config)
     yield Chaos(settings, request)
     runner.clean_up(settings)

@@ -9,6 +9,7 @@ import msgspec
 import pytest
 
 from evenkeel.audit.advice import FindingClassifier
+from evenkeel.audit.fixture_names import control_fixture
 from evenkeel.audit.part import Narrowing
 from evenkeel.audit.plugin import get_session
 from evenkeel.audit.violations import MatrixAudit
@@ -24,19 +25,6 @@ OBJECTS_PER_CPU_LIMIT = 100_000
 """The default limit of CPU time applies to each this many objects, because the simulation grows with them."""
 WHAT_IF_CHANGES = pytest.StashKey[Sequence[what_if.Change]]()
 ESTIMATES = pytest.StashKey[Matrix]()
-
-
-def pytest_addoption(parser: pytest.Parser) -> None:
-    """Register the --if option."""
-    parser.getgroup("evenkeel").addoption(
-        "--if",
-        dest="evenkeel_if",
-        metavar="CHANGE",
-        action="append",
-        default=[],
-        help="show what a change would do to the failure matrix: 'shop/web replicas=3', or a file of patches; may be "
-        "repeated",
-    )
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -89,7 +77,7 @@ def _with_fix_estimates(config: pytest.Config, snapshot: Snapshot) -> Matrix:
         return config.stash[MATRIX_KEY]
 
 
-@pytest.fixture
+@control_fixture("function")
 def matrix_audit(snapshot: Snapshot, pytestconfig: pytest.Config) -> MatrixAudit:
     """The failure matrix with the measurements, findings and waivers of the run so far."""
     return _matrix_audit(pytestconfig, snapshot)

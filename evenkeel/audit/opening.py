@@ -219,7 +219,7 @@ def open_input(
     Raises:
         InputError: An option or a file is invalid, or the cluster is unreachable.
     """
-    _check_single_source(options)
+    check_single_source(options)
     opened = Input(options, read_policy(options, {}))  # reports a mistake in a file before anything slow is read
     if options.has_manifests:
         opened.environment = options.rendered or _read_environment(options, choose)
@@ -285,7 +285,8 @@ def connect(options: InputOptions, profile: Profile | None = None) -> Connection
         return Connection(cluster, client, discovery.connect(cluster, client, options.namespace))
 
 
-def _check_single_source(options: InputOptions) -> None:
+def check_single_source(options: InputOptions) -> None:
+    """Raise `InputError` if the options select more than one of manifests, a snapshot and a cluster."""
     given = {
         "manifests": options.has_manifests,
         "snapshot": bool(options.snapshot),

@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-from argparse import ArgumentError
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import NamedTuple
 
 from evenkeel.kube import clusters
-
-if TYPE_CHECKING:
-    import pytest
 
 CONTROL_SETS = ("standard", "complete")
 """The sets of controls. Every run includes `standard`; `complete` adds slow controls and rare failures."""
@@ -68,6 +64,12 @@ OPTIONS = {
         "Add the slow experiments and load tests; a control named by id in --controls runs without it too.",
         default=False,
     ),
+    "if": Option(
+        "Show what a change would do to the failure matrix: 'shop/web replicas=3', or a file of patches; "
+        "may be repeated.",
+        "CHANGE",
+        [],
+    ),
     "strict_verdicts": Option("Count `unknown` as failed.", default=False),  # pytest has a --strict of its own
     "allow_disruption": Option(
         "Let this command change the cluster; without it the command only reads.", default=False
@@ -104,21 +106,3 @@ OPTIONS = {
 }
 """The options by name. `config.getoption` knows each as `evenkeel_<name>`."""
 LOCUST_OPTIONS = ("locustfile", "locust_host", "locust_users", "locust_spawn_rate")
-
-
-def add_options(parser: pytest.Parser) -> None:
-    """Register each option as `--name`, or as `--evenkeel-name` if another plugin or the project uses that name."""
-    group = parser.getgroup("evenkeel", "conformance and chaos tests for highly available Kubernetes")
-    for name, option in OPTIONS.items():
-        arguments: dict[str, Any] = {"dest": f"evenkeel_{name}", "default": option.default, "help": option.help}
-        if option.default is False:
-            arguments["action"] = "store_true"
-        elif isinstance(option.default, list):
-            arguments |= {"action": "append", "metavar": option.metavar}
-        else:
-            arguments |= {"type": type(option.default), "metavar": option.metavar, "choices": option.choices}
-        flag = name.replace("_", "-")
-        try:
-            group.addoption(f"--{flag}", **arguments)
-        except (ValueError, ArgumentError):
-            group.addoption(f"--evenkeel-{flag}", **arguments)

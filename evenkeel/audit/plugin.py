@@ -11,14 +11,15 @@ import time
 from collections.abc import Callable, Generator
 from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
-from types import ModuleType
+from types import FunctionType, ModuleType
 from typing import Any
 
 import pytest
 
-from evenkeel.audit import catalogue, options, selection, suites, verdict
+from evenkeel.audit import catalogue, fixture_names, options, pytest_options, selection, suites, verdict
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control, get_control
 from evenkeel.audit.expect import Expect
+from evenkeel.audit.fixture_names import control_fixture
 from evenkeel.audit.fixtures import VIEW_FIXTURES
 from evenkeel.audit.selectors import PolicyScope
 from evenkeel.audit.session import AuditSession
@@ -41,7 +42,7 @@ INTERRUPTION_KEY = pytest.StashKey[KeyboardInterrupt]()
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Register Evenkeel's command-line options."""
-    options.add_options(parser)
+    pytest_options.add_options(parser)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -59,13 +60,28 @@ def pytest_configure(config: pytest.Config) -> None:
         config.addinivalue_line("markers", f"set_{name}: a control of the {name} set")
     config.addinivalue_line("markers", "evaluated_last: a control about the run itself, run after all others")
     config.stash[COLLECTED_IDS_KEY] = set()
-    config.stash[SESSION_KEY] = AuditSession(config)
     if config.getoption("collectonly"):
         return
     try:
-        config.stash[SESSION_KEY].open()
+        get_session(config).open()
     except KeyboardInterrupt as interruption:
         config.stash[INTERRUPTION_KEY] = interruption
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_sessionstart(session: pytest.Session) -> None:
+    """Offer the fixtures of controls to other tests, now that those of all plugins are known."""
+    fixture_names.register_short_names(session)
+
+
+def pytest_report_header(config: pytest.Config) -> list[str]:
+    """Name the kubeconfig, context and server, and say whether the run may disrupt them."""
+    session = get_session(config)
+    if session.choice is None:
+        return []
+    permission = pytest_options.usable_flag(config, "allow_disruption")
+    access = "disruption allowed" if session.option("allow_disruption") else f"read-only without {permission}"
+    return [printable(f"evenkeel: {session.choice.description} ({access})")]
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -92,7 +108,21 @@ def pytest_pycollect_makemodule(module_path: Path, parent: pytest.Collector) -> 
 
 def get_session(config: pytest.Config) -> AuditSession:
     """Return the audit session of the pytest run."""
+    if SESSION_KEY not in config.stash:
+        config.stash[SESSION_KEY] = AuditSession(config)
     return config.stash[SESSION_KEY]
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pycollect_makeitem(collector: pytest.Module | pytest.Class, name: str, obj: object) -> object:
+    """Collect a control so that it gets Evenkeel's fixtures, even if the project has others of the same names."""
+    if not (isinstance(obj, FunctionType) and get_control(obj)):
+        return None
+    wrapper = fixture_names.with_full_names(obj)
+    if wrapper is obj:
+        return None
+    setattr(collector.obj, name, wrapper)  # pytest looks the function up again when it runs
+    return collector.ihook.pytest_pycollect_makeitem(collector=collector, name=name, obj=wrapper)
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
@@ -108,9 +138,11 @@ def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config
     """Keep the controls selected by `--controls` and `--set`, and sort the tests into execution order.
 
     Raises:
-        pytest.UsageError: The selection or a waiver names an unknown control, or there is nothing to audit.
+        pytest.UsageError: The selection or a waiver names an unknown control, there is nothing to audit, or the
+            target is ambiguous.
     """
     audit = get_session(config)
+    audit.check_target()  # all conftest files are loaded now
     collected_ids = config.stash[COLLECTED_IDS_KEY]  # `items` lacks those that -k or -m deselected
     if not session.testsfailed:  # a waived control may be in a file that could not be collected, which fails the run
         audit.check_waivers(collected_ids)
@@ -178,7 +210,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, o
     if control is None:
         return (yield)
     session = get_session(pyfuncitem.config)
-    expect = pyfuncitem.funcargs.get("expect")
+    expect = pyfuncitem.funcargs.get(fixture_names.full_name("expect"))
     if session.input.loaded_snapshot is not None:
         session.input.loaded_snapshot.reset_kinds_read()
     started = time.perf_counter()
@@ -269,31 +301,31 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
 # Fixtures ------------------------------------------------------------------------------------------------------------
 
 
-@pytest.fixture(scope="session")
+@control_fixture("session")
 def snapshot(pytestconfig: pytest.Config) -> Snapshot:
     """The snapshot that all controls of the run check."""
     return get_session(pytestconfig).snapshot()
 
 
-@pytest.fixture(scope="session")
+@control_fixture("session")
 def profile(pytestconfig: pytest.Config) -> Profile:
     """The profile of the run, with its thresholds and scope."""
     return get_session(pytestconfig).input.profile
 
 
-@pytest.fixture(scope="session")
+@control_fixture("session")
 def waivers(pytestconfig: pytest.Config) -> Waivers:
     """The waivers of this run."""
     return get_session(pytestconfig).input.waivers
 
 
-@pytest.fixture(scope="session")
+@control_fixture("session")
 def policy_scope(pytestconfig: pytest.Config) -> PolicyScope:
     """What the selectors of the policy are compared with."""
     return get_session(pytestconfig).input.policy_scope()
 
 
-@pytest.fixture(scope="session")
+@control_fixture("session")
 def cluster(pytestconfig: pytest.Config) -> Cluster:
     """The cluster, for tests that change it. Skips where only manifests or a snapshot were given."""
     connected = get_session(pytestconfig).input.cluster
@@ -302,7 +334,7 @@ def cluster(pytestconfig: pytest.Config) -> Cluster:
     return connected
 
 
-@pytest.fixture
+@control_fixture("function")
 def expect() -> Expect:
     """The collector for the findings of one control."""
     return Expect()
@@ -313,7 +345,7 @@ def _view_fixture(name: str, view_class: type[View]) -> Any:
         return view_class(snapshot, profile)
 
     create_view.__doc__ = view_class.__doc__
-    return pytest.fixture(scope="session", name=name)(create_view)
+    return control_fixture("session", name)(create_view)
 
 
 for _name, _view_class in VIEW_FIXTURES.items():

@@ -8,14 +8,23 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from evenkeel.audit import catalogue
+from evenkeel.audit import catalogue, cluster_choice, pytest_options
 from evenkeel.audit.advice import FindingClassifier
 from evenkeel.audit.header import run_header
-from evenkeel.audit.opening import NO_CLUSTER, NO_INPUT_MESSAGE, Input, InputError, InputOptions, open_input
+from evenkeel.audit.opening import (
+    NO_CLUSTER,
+    NO_INPUT_MESSAGE,
+    Input,
+    InputError,
+    InputOptions,
+    check_single_source,
+    open_input,
+)
 from evenkeel.audit.part import Narrowing, mismatch
 from evenkeel.audit.verdict import Outcome
 from evenkeel.base.result.model import Part
 from evenkeel.base.wording import did_you_mean, one_line
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.ownership import Ownership
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.report.stash import HEADER_KEY
@@ -34,6 +43,7 @@ class AuditSession:
     def __init__(self, config: pytest.Config) -> None:
         self.config = config
         self.input = Input(InputOptions(cluster=NO_CLUSTER))  # until the options are read
+        self.choice: cluster_choice.ClusterChoice | None = None
         self.outcomes: list[Outcome] = []
         self.classifier = FindingClassifier()  # until the failure matrix has been estimated
         self.part: Part | None = None
@@ -46,6 +56,31 @@ class AuditSession:
     def option(self, name: str) -> Any:
         """Return the value of the option `name`, a key of `evenkeel.audit.options.OPTIONS`."""
         return self.config.getoption(f"evenkeel_{name}")
+
+    def choose_cluster(self) -> None:
+        """Choose the cluster, if the options select one, without contacting it. Later calls keep that choice.
+
+        Raises:
+            pytest.UsageError: The cluster is ambiguous or can't be found, or disruption is allowed without one.
+        """
+        options = self._input_options()
+        if not (options.has_manifests or options.snapshot):
+            cluster_choice.check_options(self.config)
+        try:
+            if self.choice is None and options.provider != NO_CLUSTER:
+                check_single_source(options)
+                self.choice = cluster_choice.ClusterChoice(self.config, options.provider)
+        except (InputError, ClusterError, OSError, ValueError) as error:
+            raise pytest.UsageError(one_line(str(error))) from error
+        if self.choice is None and self.option("allow_disruption"):
+            raise pytest.UsageError("--allow-disruption needs a cluster: --cluster=lab or --kubeconfig FILE")
+
+    def check_target(self) -> None:
+        """Raise `pytest.UsageError` if a conftest file, a fixture or a test has made the target ambiguous."""
+        pytest_options.check_short_flags(self.config)
+        if self.choice is not None and self.input.cluster is not None and self.option("allow_disruption"):
+            cluster_choice.check_options(self.config)
+            self.choice.check_unchanged(self.input.cluster)
 
     def open(self) -> None:
         """Validate the options, load the files that they name, and connect to the cluster.
@@ -60,9 +95,8 @@ class AuditSession:
                 "--owner does not limit what faults hit, so it can't be combined with --allow-disruption; "
                 "limit them with --namespace and --app"
             )
+        self.choose_cluster()
         try:
-            if self.option("allow_disruption") and options.provider == NO_CLUSTER:
-                raise pytest.UsageError("--allow-disruption needs a cluster: --cluster=lab or --kubeconfig FILE")
             # A cluster is read only within --namespace, for users who may read no more. Files are modelled whole.
             namespace = options.namespace if options.provider == NO_CLUSTER else ""
             self.input = open_input(replace(options, namespace="") if namespace else options)

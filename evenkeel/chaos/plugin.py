@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 import msgspec
 import pytest
 
+from evenkeel.audit.fixture_names import control_fixture, full_name
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.plugin import get_session
 from evenkeel.base.result.reasons import ReasonCode
@@ -36,11 +37,31 @@ def settings_from_options(cluster: Cluster, config: pytest.Config) -> Settings:
     return from_options({name: option(name) for name in option_names() & OPTIONS.keys()}).for_cluster(cluster)
 
 
+def prepare(config: pytest.Config) -> Settings:
+    """Return the settings for faults in a run that allows disruption. This connects to the cluster if nothing has yet.
+
+    Raises:
+        pytest.UsageError: An option is invalid, or the cluster is ambiguous, unreachable or busy with another run.
+    """
+    session = get_session(config)
+    if session.input.cluster is None:
+        session.open()
+        _check_start(config)
+    session.check_target()
+    assert session.input.cluster is not None
+    return settings_from_options(session.input.cluster, config)
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_configure(config: pytest.Config) -> None:
+    """Refuse parallel faults before anything connects to the cluster."""
+    refuse_xdist(config)
+
+
+def refuse_xdist(config: pytest.Config) -> None:
     """Raise `pytest.UsageError` if pytest-xdist would run faults at the same time as each other or as other tests."""
     distributed = config.getoption("dist", default="no") != "no" and config.getoption("tx", default=None)
-    if distributed and config.getoption("evenkeel_allow_disruption", default=False):
+    if (distributed or hasattr(config, "workerinput")) and config.getoption("evenkeel_allow_disruption", default=False):
         raise pytest.UsageError("--allow-disruption: faults must not run in parallel with other tests; add -n 0")
 
 
@@ -50,9 +71,11 @@ def pytest_sessionstart(session: pytest.Session) -> None:
     Raises:
         pytest.UsageError: `--data` names no supported system, or another run is in progress.
     """
-    config = session.config
-    if config.getoption("collectonly"):
-        return
+    if not session.config.getoption("collectonly"):
+        _check_start(session.config)
+
+
+def _check_start(config: pytest.Config) -> None:
     if config.getoption("evenkeel_allow_disruption", default=False):
         cluster = get_session(config).input.cluster
         if cluster is not None:  # None after an interrupt while connecting
@@ -89,7 +112,9 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     if not config.getoption("evenkeel_allow_disruption", default=False) or config.getoption("collectonly"):
         return
     cluster = get_session(config).input.cluster
-    if cluster is None or not any("disruption" in getattr(item, "fixturenames", ()) for item in session.items):
+    if cluster is None or not any(
+        full_name("disruption") in getattr(item, "fixturenames", ()) for item in session.items
+    ):
         return
     from evenkeel.chaos.procedure import preparation
     from evenkeel.chaos.safety.preflight import RefusedError
@@ -105,19 +130,19 @@ def pytest_collection_finish(session: pytest.Session) -> None:
         raise pytest.UsageError(str(error)) from error
 
 
-@pytest.fixture(scope="session")
-def disruption(cluster: Cluster, pytestconfig: pytest.Config) -> Iterator[Settings]:
+@control_fixture("session")
+def disruption(evenkeel_cluster: Cluster, pytestconfig: pytest.Config) -> Iterator[Settings]:
     """Provide the settings for all experiments, and clean up after the last one. Skips without --allow-disruption."""
     if not pytestconfig.getoption("evenkeel_allow_disruption"):
         pytest.skip(DISRUPTION_NOT_ALLOWED)
     from evenkeel.chaos import runner
 
-    settings = settings_from_options(cluster, pytestconfig)
+    settings = settings_from_options(evenkeel_cluster, pytestconfig)
     yield settings
     runner.clean_up(settings)
 
 
-@pytest.fixture(scope="session")
+@control_fixture("session")
 def audits(disruption: Settings) -> Audits:
     """Return the audits that run before and after every fault."""
     from evenkeel.chaos import runner
@@ -125,13 +150,13 @@ def audits(disruption: Settings) -> Audits:
     return runner.audits_for(disruption)
 
 
-@pytest.fixture(scope="session")
+@control_fixture("session")
 def experiments(disruption: Settings) -> list[Result]:
     """Return the results of the experiments that injected a fault, in order, for controls that run last."""
     return []
 
 
-@pytest.fixture
+@control_fixture("function")
 def run(
     disruption: Settings,
     audits: Audits,
@@ -150,6 +175,7 @@ def run(
     def run_experiment(name: str, target: str = "") -> Result:
         if request.session.shouldstop == interrupt.MESSAGE:
             raise VerdictUnknown(f"{name}: {interrupt.MESSAGE}")
+        get_session(request.config).check_target()
         with interrupt.track_signals() as interrupted:
             result = runner.run(name, disruption, target, audits)
             if interrupted():

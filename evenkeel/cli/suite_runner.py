@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.audit import suites
+from evenkeel.audit.pytest_options import with_full_flags
 from evenkeel.audit.session import ENVIRONMENT_KEY
 from evenkeel.base.installation import content
 from evenkeel.base.result.model import Run
@@ -60,7 +61,7 @@ def run_suites(
     ]
     folders = [str(suites.SUITES_DIR / layer) for layer in layers]
     with interrupt.graceful_shutdown():
-        return int(pytest.main([*isolated, *options, *folders], plugins=[watcher, *plugins]))
+        return int(pytest.main([*isolated, *with_full_flags(options), *folders], plugins=[watcher, *plugins]))
 
 
 def conftest_option(folders: Sequence[str]) -> str:

@@ -102,6 +102,22 @@ def entries(location: Path, context: str | None) -> tuple[str, Entry, Entry]:
     return name, cluster, config.users.get(user, {})
 
 
+def servers(location: Path, context: str) -> set[str]:
+    """Return the servers that a context can mean. There are several if files use one name for different clusters.
+
+    Raises:
+        ClusterError: As for `entries`.
+    """
+    meant = [entries(location, context)[1]]
+    configs = [_merge(file) for file in files(location)]
+    for config in configs:
+        if context in config.contexts:
+            name = str(config.contexts[context].get("cluster"))
+            defining = [config] if name in config.clusters else configs
+            meant += [each.clusters[name] for each in defining if name in each.clusters]
+    return {str(cluster["server"]).rstrip("/") for cluster in meant if "server" in cluster}
+
+
 def flatten(location: Path, context: str | None) -> bytes:
     """Return a kubeconfig that has only this context, with its certificates, key and token embedded. It is secret.
 

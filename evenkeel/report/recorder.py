@@ -59,15 +59,20 @@ T = TypeVar("T", bound=msgspec.Struct)
 
 @pytest.hookimpl(trylast=True)
 def pytest_sessionstart(session: pytest.Session) -> None:
-    """Register the recorder. This hook runs last, so a run with invalid options leaves no files.
-
-    Raises:
-        pytest.UsageError: The run directory is not writable, or `--since` names no run.
-    """
+    """Start recording. This hook runs last, so a run with invalid options leaves no files."""
     config = session.config
     if config.getoption("collectonly", default=False):
         return
     config.option.continue_on_collection_errors = True  # they fail the run, and the other controls are still evaluated
+    start(config)
+
+
+def start(config: pytest.Config) -> None:
+    """Register the recorder.
+
+    Raises:
+        pytest.UsageError: The run directory is not writable, or `--since` names no run.
+    """
     is_xdist_worker = hasattr(config, "workerinput")  # it sees only a part of the run
     directory = None if is_xdist_worker else config.getoption("evenkeel_run_dir", default=None)
     since = config.getoption("evenkeel_since", default=None)

@@ -11,6 +11,9 @@ from typing import TYPE_CHECKING
 import msgspec
 import pytest
 
+from evenkeel.audit.fixture_names import control_fixture
+from evenkeel.audit.plugin import get_session
+
 if TYPE_CHECKING:
     from evenkeel.audit.expect import Expect
     from evenkeel.base.result.loads import Load as Result
@@ -21,18 +24,19 @@ RESULT_PROPERTY_NAME = "evenkeel.load"
 Load = Callable[..., None]
 
 
-@pytest.fixture(scope="session")
+@control_fixture("session")
 def load_results() -> dict[tuple[str, str], Result]:
     """Return the session's results by scenario and variant, so that a load test for several controls runs once."""
     return {}
 
 
-@pytest.fixture
+@control_fixture("function")
 def load(
-    disruption: Settings,
+    evenkeel_disruption: Settings,
     load_results: dict[tuple[str, str], Result],
     expect: Expect,
     record_property: Callable[[str, object], None],
+    pytestconfig: pytest.Config,
 ) -> Load:
     """Return a function that runs a load test for a control, as in `load("autoscaling", "ELA-01")`.
 
@@ -46,7 +50,8 @@ def load(
 
     def run_for_control(name: str, control: str, variant: str = "") -> None:
         if (name, variant) not in load_results:
-            load_results[name, variant] = runner.run(name, disruption, variant)
+            get_session(pytestconfig).check_target()
+            load_results[name, variant] = runner.run(name, evenkeel_disruption, variant)
         result = load_results[name, variant]
         record_property(RESULT_PROPERTY_NAME, msgspec.to_builtins(result))
         if result.verdict == NOT_APPLICABLE:

@@ -29,6 +29,7 @@ from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.state import StateError
 from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.traffic import preflight as traffic_preflight
+from evenkeel.kube import kubeconfig
 from evenkeel.kube.artifacts.tools import ArtifactError
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.clusters.nodes.shells import pod
@@ -258,7 +259,10 @@ def common_permissions(
 
 
 def not_permitted(settings: Settings, profile: Profile, cluster: Cluster) -> list[preflight.Refusal]:
-    """Return the refusals that apply if the user has not permitted disruption of this cluster."""
+    """Return the refusals that apply if the user has not permitted disruption of exactly this cluster."""
+    if cluster.context and len(kubeconfig.servers(cluster.kubeconfig, cluster.context)) > 1:
+        observed = f"is ambiguous, because the files {cluster.kubeconfig} give it different servers"
+        return [preflight.Refusal(f"context {cluster.context}", observed, "name one file with --kubeconfig")]
     named = settings.context_named_by_user or profile.may_disrupt(cluster.context or cluster.name)
     return preflight.require_confirmation(cluster.disposable, cluster.provider, cluster.context, named)
 

@@ -17,11 +17,11 @@ from evenkeel.audit.expect import VerdictUnknown
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 @pytest.fixture(scope="session")
-def disruption():
+def evenkeel_disruption():
     return None
 
 @pytest.fixture(scope="session")
-def audits():
+def evenkeel_audits():
     return None
 
 @pytest.fixture(autouse=True)
@@ -48,7 +48,7 @@ def test_the_second(run):
 
 def test_interrupted_experiment_is_reported_and_no_other_starts(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(SUITE)
-    done = pytester.runpytest_subprocess("-pevenkeel.chaos.plugin", "-pno:cacheprovider")
+    done = pytester.runpytest_subprocess("-pevenkeel.audit.plugin", "-pevenkeel.chaos.plugin", "-pno:cacheprovider")
     assert done.ret == pytest.ExitCode.INTERRUPTED
     done.assert_outcomes(passed=1)
     done.stdout.fnmatch_lines(["*the running experiment was ended*"])
