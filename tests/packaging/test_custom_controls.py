@@ -113,7 +113,7 @@ def test_plugin_is_inactive_without_the_evenkeel_option(project: Path) -> None:
         + "import sys\ndef pytest_sessionfinish():\n"
         + "    print('LOADED', sorted(name for name in sys.modules if name.startswith('evenkeel')))\n"
     )
-    result = run(project, "pytest", "-q", "-W", "error", "unit")
+    result = run(project, "pytest", "-q", "-W", "error", "-pno:asyncio", "unit")  # it warns about its settings
     assert result.returncode == 0, result.stdout
     assert "LOADED ['evenkeel', 'evenkeel.plugin']" in result.stdout
     assert "warning" not in result.stdout

@@ -14,7 +14,7 @@ from evenkeel.report import runs
 
 pytest_plugins = ["pytester"]
 
-PLUGINS = ("-p", "no:locust", "-p", "evenkeel.report.recorder")  # Locust's plugin would monkey-patch us
+PLUGINS = ("--disable-plugin-autoload", "-pevenkeel.report.recorder")
 CONFTEST = """
     import pytest
 

@@ -29,7 +29,9 @@ def selected_controls(pytester: pytest.Pytester, *options: str) -> set[str]:
     pytester.makepyfile(test_suite=SUITE)
     manifest = pytester.path / "nothing.yaml"
     manifest.write_text("")
-    result = pytester.runpytest_inprocess("-pevenkeel.audit.plugin", f"--manifests={manifest}", "-v", *options)
+    result = pytester.runpytest_inprocess(
+        "--disable-plugin-autoload", "-pevenkeel.audit.plugin", f"--manifests={manifest}", "-v", *options
+    )
     return {name for name in ("test_quick", "test_long") if f"{name} " in result.stdout.str()}
 
 
