@@ -5,6 +5,7 @@ Every result is attached to the test as `("evenkeel.experiment", {...})`, an ent
 
 from __future__ import annotations
 
+import traceback
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
@@ -170,6 +171,7 @@ def run(
     """
     from evenkeel.audit.expect import NotApplicable, VerdictUnknown
     from evenkeel.chaos import interrupt, runner
+    from evenkeel.chaos.crash import InternalError
     from evenkeel.chaos.result import NOT_APPLICABLE
 
     def run_experiment(name: str, target: str = "") -> Result:
@@ -177,7 +179,10 @@ def run(
             raise VerdictUnknown(f"{name}: {interrupt.MESSAGE}")
         get_session(request.config).check_target()
         with interrupt.track_signals() as interrupted:
-            result = runner.run(name, disruption, target, audits)
+            try:
+                result = runner.run(name, disruption, target, audits)
+            except InternalError:
+                pytest.exit(f"internal error in {name}:\n{traceback.format_exc()}", pytest.ExitCode.INTERNAL_ERROR)
             if interrupted():
                 request.session.shouldstop = interrupt.MESSAGE
         record_property(EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result))

@@ -15,6 +15,7 @@ from evenkeel.chaos.conclusion.collection import collect
 from evenkeel.chaos.conclusion.record import ExperimentRecord
 from evenkeel.chaos.conclusion.summary import Conclusion
 from evenkeel.chaos.corroboration import grafana
+from evenkeel.chaos.crash import raise_if_crash, reporting_crashes
 from evenkeel.chaos.experiment import Experiment
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults import catalogue
@@ -47,6 +48,9 @@ def run(
     When this returns, everything is undone, or the result says what is not and the watchdog keeps trying. An
     experiment that has no verdict because other work starved the machine is run once more, if `may_repeat`.
     `audits` run before and after it.
+
+    Raises:
+        InternalError: Evenkeel crashed. The fault was rolled back.
     """
     if audits is not None:
         audits.before()
@@ -119,7 +123,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             verdict=UNKNOWN,
         )
         return Conclusion(not_started, ExperimentRecord(refusals=(f"not started: preflight failed: {error}",))), False
-    with graceful_shutdown(), _cleaned_up_if_aborted(experiment_run):
+    with reporting_crashes(), graceful_shutdown(), _cleaned_up_if_aborted(experiment_run):
         try:
             preparation.check(experiment_run)  # permission, health, nobody else at work
             preparation.build_prober(experiment_run)
@@ -141,6 +145,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
         except preparation.NotStartedError as refused:
             experiment_run.refusals.append(str(refused))
         except Exception as error:
+            raise_if_crash(error)
             logger.info("the experiment ends early", exc_info=True)
             experiment_run.problems.append(str(error) or type(error).__name__)
         for step in (
@@ -154,6 +159,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
                 if str(error) not in experiment_run.problems:
                     experiment_run.problems.append(str(error))
             except Exception as error:
+                raise_if_crash(error)
                 logger.exception("ending the experiment")
                 experiment_run.problems.append(f"{type(error).__name__}: {error}")
         progress.report("evaluating")

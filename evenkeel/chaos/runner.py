@@ -11,6 +11,7 @@ import msgspec
 
 from evenkeel.chaos import custom, experiment, safety_session
 from evenkeel.chaos.checks.audits import Audits, for_cluster
+from evenkeel.chaos.crash import raise_if_crash, reporting_crashes
 from evenkeel.chaos.experiment import Experiment, UnknownExperimentError
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.faults.fault import Fault
@@ -77,6 +78,7 @@ def run(name: str, settings: Settings, target: str = "", audits: Audits | None =
 
     Raises:
         UsageError: The experiment or the target is unknown, or disruption is not allowed.
+        InternalError: Evenkeel crashed. The fault was rolled back.
     """
     chosen, fault = find_experiment(name, target)
     if not settings.allow_disruption:
@@ -102,7 +104,7 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
 
 
 def dry_run(chosen: Experiment, settings: Settings, fault: Fault) -> Plan:
-    """Return what `chosen` would do with `fault`. Raises `ClusterError` or `ProfileError`."""
+    """Return what `chosen` would do with `fault`. Raises `ClusterError`, `ProfileError` or `InternalError`."""
     experiment_run = preparation.open_run(chosen, settings, fault)
     experiment_run.context.cluster.dry_run = True
     refusals: list[str] = []
@@ -110,7 +112,8 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault) -> Plan:
     action = ""
     undo = ""
     try:
-        preparation.check(experiment_run)
+        with reporting_crashes():
+            preparation.check(experiment_run)
     except preparation.NotStartedError as error:
         refusals.append(str(error))
     if not experiment_run.not_applicable and not preparation.beyond_namespace(experiment_run.context, fault):
@@ -126,10 +129,9 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault) -> Plan:
                 raise  # an API error is a reason not to start
             except ClusterError as error:
                 undo = f"not known in a dry run, which does not enter the node: {error}"
-        except ClusterError as error:
-            refusals.append(str(error))
         except Exception as error:  # a dry run on a broken cluster says so and goes on
-            refusals.append(f"{type(error).__name__}: {error}")
+            raise_if_crash(error)
+            refusals.append(str(error) or type(error).__name__)
     return Plan(
         name=chosen.name,
         fault=fault.id,

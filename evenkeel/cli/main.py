@@ -12,7 +12,7 @@ import typer
 from typer.core import TyperGroup
 
 from evenkeel.base.installation.version import own_version
-from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERRUPTED
+from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
 from evenkeel.cli import help_layout
 
 COMMANDS = {
@@ -144,7 +144,9 @@ def main() -> None:
     except Exception as error:
         message = getattr(error, "format_message", None)  # what typer raises for arguments it doesn't understand
         if message is None:
-            raise
+            sys.excepthook(type(error), error, error.__traceback__)
+            sys.stderr.write("ERROR: internal error in Evenkeel; report it with the traceback above\n")
+            raise SystemExit(EXIT_INTERNAL_ERROR) from None
         if type(error).__name__ == "NoArgsIsHelpError":
             error.show()  # type: ignore[attr-defined]
         else:

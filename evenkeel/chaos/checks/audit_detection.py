@@ -12,6 +12,7 @@ from evenkeel.audit import catalogue, verdict
 from evenkeel.audit.fixtures import fixture_values
 from evenkeel.audit.verdict import Outcome
 from evenkeel.base.profile import Profile
+from evenkeel.chaos.crash import raise_if_crash
 from evenkeel.chaos.result import UNKNOWN, Check, checked
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters import discovery
@@ -61,7 +62,8 @@ def check(
     try:
         outcome, _ = _evaluate_control(cluster, profile, control, before.kinds)
         return evaluate(outcome, about, when, before.findings)
-    except Exception as error:  # no error may prevent the rollback; the result reports it
+    except Exception as error:  # any request can fail in a disrupted cluster
+        raise_if_crash(error)
         message = f"{control} could not be evaluated: {type(error).__name__}: {error}"
         return checked(f"{_CHECK_PREFIXES[when]}-{control}", None, message)
 

@@ -26,6 +26,7 @@ from evenkeel.audit.suites import READ_ONLY_SUITES
 from evenkeel.base.profile import Profile
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.crash import raise_if_crash
 from evenkeel.chaos.node_replacement import same_pool
 from evenkeel.chaos.result import UNKNOWN, Check, checked
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
@@ -232,6 +233,7 @@ class Audits:
         try:
             return self._audit()
         except Exception as error:  # a failed audit must not discard the experiment's measurements
+            raise_if_crash(error)
             self._error = f"{type(error).__name__}: {error}"
             return None
 

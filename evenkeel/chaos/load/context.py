@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from evenkeel.base.profile import Profile
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import run
+from evenkeel.chaos.crash import raise_if_crash
 from evenkeel.chaos.faults import catalogue as faults
 from evenkeel.chaos.load import manifests
 from evenkeel.chaos.load.apply import Applier
@@ -197,15 +198,17 @@ class LoadContext:
         Raises:
             LoadTestError: It is not true within `within_s` seconds.
         """
-        last_error = ""
+        last_error: Exception | None = None
         for _ in attempts(within_s, every_s):
             try:
                 if condition():
                     return
-                last_error = ""
+                last_error = None
             except Exception as error:  # the cluster is changing, so the check may fail in any way; it is retried
-                last_error = f" (last error: {error})"
-        raise LoadTestError(f"timed out after {within_s:g} s waiting until {description}{last_error}")
+                last_error = error
+        raise_if_crash(last_error)
+        detail = f" (last error: {last_error})" if last_error else ""
+        raise LoadTestError(f"timed out after {within_s:g} s waiting until {description}{detail}")
 
     def wait_ready(self, workload: Workload, replicas: int, within_s: float = 60.0) -> None:
         """Wait until the rollout is complete and exactly `replicas` pods exist and are Ready."""

@@ -36,9 +36,11 @@ def check(run: ExperimentRun) -> None:
     """Check that the clients can send the policy's probes.
 
     Raises:
-        ProbeError: There are too many, no node is left for a client, or --app-expect would be ignored.
+        ProbeError: There are too many, no node is left for a client, or --app-expect can't be used.
         RestError: Nodes or Services can't be read.
     """
+    if len(_expected_text(run).encode()) > inside.MAX_EXPECTED_BYTES:
+        raise ProbeError(f"--app-expect may have at most {inside.MAX_EXPECTED_BYTES} bytes in the cluster; shorten it")
     if not run.profile_probes.inside:
         return
     if len(_targets(run)) > inside.MAX_TARGETS:

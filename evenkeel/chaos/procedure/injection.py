@@ -10,6 +10,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import progress
 from evenkeel.chaos.checks import audit_detection
 from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.crash import raise_if_crash
 from evenkeel.chaos.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault_checks import Stage, audited_controls
 from evenkeel.chaos.faults.victim import Victim
@@ -143,22 +144,24 @@ def prove(run: ExperimentRun) -> None:
     victim = run.victim
     guard = run.active_session.guard
     _audit(run, Stage.BEFORE_EFFECT, victim.node)
-    last_error = ""
+    last_error: Exception | None = None
     for _ in attempts(fault.timing.verify_timeout_s, POLL_S):
         guard.check()  # no fault stays in place without a watchdog
         run.monitor.check()
         try:
             run.after = dict(fault.evidence(run.context, victim))
-            last_error = ""
+            last_error = None
             if fault.verify(victim, run.before, run.after):
                 run.proven = run.clock.now()
                 break
         except Exception as error:  # any request can fail in a disrupted cluster, so retry
-            last_error = f"; the last attempt to check failed: {error}"
+            last_error = error
     else:
+        raise_if_crash(last_error)
+        detail = f"; the last attempt to check failed: {last_error}" if last_error else ""
         run.problems.append(
             f"timed out after {fault.timing.verify_timeout_s:.0f} s waiting for proof of {fault.id} on {victim}: "
-            f"before {run.before}, after {run.after}{last_error}"
+            f"before {run.before}, after {run.after}{detail}"
         )
     _audit(run, Stage.IN_EFFECT, victim.node)
 
