@@ -1,21 +1,22 @@
 """Runs a user's own Chaos Toolkit experiment as a fault, with the same preflight, watchdog, prober and report.
 
-Chaos Toolkit runs its method and its rollbacks. Evenkeel knows what the actions of chaostoolkit-kubernetes change, and
-reverts what it can even if those rollbacks fail. Actions that it can't revert are listed before the experiment starts.
+Every activity passes the same checks, wherever it is in the file. Evenkeel knows what some actions of
+chaostoolkit-kubernetes change, and reverts that even if the file's own rollbacks fail. Other activities need consent.
 Any change to the pods or the cordoned nodes counts as proof of the fault.
 """
 
 from __future__ import annotations
 
-import logging
-from collections.abc import Collection, Iterator, Mapping, Sequence
+import secrets
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 import msgspec
-import yaml
 
+from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs import bounded_yaml
+from evenkeel.chaos import custom_activities, custom_execution
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.custom_footprint import SCALE_ACTIONS, footprints
 from evenkeel.chaos.experiment import Experiment, calls_builtin_fault, from_document, user_sections
@@ -27,12 +28,12 @@ from evenkeel.chaos.faults.nodes.eviction import cordon
 from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.chaos.interrupt import Interrupted
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
-from evenkeel.kube import official_client
-from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.chaos.safety.state import state_directory
+from evenkeel.kube import kubeconfig
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
@@ -68,91 +69,94 @@ def read(path: Path) -> tuple[Experiment, Fault]:
         NotAnExperimentError: The file is not a valid experiment, or has sections that would be ignored.
         OSError: The file can't be read.
     """
-    from chaoslib.exceptions import ChaosException
-    from chaoslib.experiment import ensure_experiment_is_valid
-
     try:
         document = bounded_yaml.load_file(path)
-        ensure_experiment_is_valid(document)
-    except (yaml.YAMLError, ChaosException, AttributeError, TypeError) as error:
-        raise NotAnExperimentError(f"{path} is not a valid Chaos Toolkit experiment: {error}") from error
-    if calls_builtin_fault(document):
-        if sections := user_sections(document):
-            raise NotAnExperimentError(
-                f"{path} runs a built-in fault and has its own {' and '.join(sections)}, which Evenkeel would not "
-                "evaluate; run the file with Chaos Toolkit's `chaos run`, or remove your changes"
-            )
-        try:
-            experiment = from_document(document, path)
-            return experiment, catalogue.fault(experiment.fault)
-        except (ValueError, KeyError) as error:
-            raise NotAnExperimentError(str(error.args[0])) from error
-    experiment = Experiment(name=path.stem, title=str(document["title"]), fault=Custom.id, target="file")
-    return experiment, Custom(document)
+        custom_activities.validate(document)
+        if not calls_builtin_fault(document):
+            experiment = Experiment(name=path.stem, title=str(document["title"]), fault=Custom.id, target="file")
+            return experiment, Custom(document, path)
+    except OSError:
+        raise
+    except Exception as error:  # Chaos Toolkit has no schema, and fails in any way on a malformed file
+        problem = f"{error} is missing" if isinstance(error, KeyError) else redact.message(str(error))
+        raise NotAnExperimentError(f"{path} is not a valid Chaos Toolkit experiment: {problem}") from error
+    if sections := user_sections(document):
+        raise NotAnExperimentError(
+            f"{path} runs a built-in fault and has its own {' and '.join(sections)}, which Evenkeel would not "
+            "evaluate; run the file with Chaos Toolkit's `chaos run`, or remove your changes"
+        )
+    try:
+        experiment = from_document(document, path)
+        return experiment, catalogue.fault(experiment.fault)
+    except (ValueError, KeyError) as error:
+        raise NotAnExperimentError(str(error.args[0])) from error
 
 
 class Custom(Fault):
-    """A user's experiment file as a fault. An instance runs once, and keeps Chaos Toolkit's journal of that run."""
+    """A user's experiment file as a fault. An instance runs once, and keeps what failed in that run."""
 
     id = "custom"
     title = "run a Chaos Toolkit experiment"
     targets = {"file": "what the file says"}
 
-    def __init__(self, document: Mapping[str, Any]) -> None:
+    def __init__(self, document: Mapping[str, Any], path: Path) -> None:
         self._document = document
-        self._journal: Mapping[str, Any] = {}
-        self.disruption = Disruption(footprints=self._footprints, namespaces=self._namespaces)
-        self.checks = (AfterRollback(self._check_journal),)
-        in_kube_system = any(arguments.get("ns") == SYSTEM_NAMESPACE for _, arguments in self.actions())
-        if in_kube_system or self.irreversible_actions():  # an action that is not recognized may hit anything
+        self._path = path.absolute()
+        self._pending_path = state_directory() / f"{secrets.token_hex(8)}.rollbacks"
+        activities = list(custom_activities.activities(document))
+        self._changes = [activity for activity in activities if not activity.read_only]
+        self._namespaces = {namespace for activity in self._changes for namespace in activity.namespaces}
+        self._connection = custom_activities.connection(document)
+        self._connection += [setting for activity in activities for setting in activity.connection]
+        self._failures: list[str] | None = None  # None until Chaos Toolkit has finished
+        self.disruption = Disruption(footprints=self._footprints, namespaces=lambda _: sorted(self._namespaces))
+        self.checks = (AfterRollback(self._check_failures),)
+        if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # those may hit anything
             self.control_plane_targets = tuple(self.targets)
 
-    def actions(self) -> Iterator[tuple[str, Mapping[str, Any]]]:
-        """Yield the function name and the arguments of each action in the experiment's method."""
-        for activity in self._document["method"]:
-            provider = activity.get("provider") or {}
-            if activity.get("type") == "action":
-                recognized = str(provider.get("module", "")).startswith("chaosk8s.")
-                yield str(provider.get("func") if recognized else provider), provider.get("arguments") or {}
-
     def irreversible_actions(self) -> list[str]:
-        """Return the actions that Evenkeel can't roll back. Only the experiment's own rollbacks can revert them."""
+        """Return the names of the activities that only the experiment's own rollbacks can revert."""
         recognized = CORDON_ACTIONS | SCALE_ACTIONS.keys() | SELF_HEALING_ACTIONS
-        return [action for action, _ in self.actions() if action not in recognized]
-
-    def _namespaces(self, victim: Victim) -> Collection[str]:
-        return {
-            str(arguments.get("ns", "default")) for action, arguments in self.actions() if action not in CORDON_ACTIONS
-        }
+        return list(dict.fromkeys(each.name for each in self._changes if each.function not in recognized))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        called = ", ".join(dict.fromkeys(action for action, _ in self.actions()))
+        """Return the experiment as its own victim. Raises `ClusterError` if it was written for another cluster."""
+        name, cluster, _ = kubeconfig.entries(context.cluster.kubeconfig, context.cluster.context)
+        own = {"KUBERNETES_CONTEXT": name, "KUBERNETES_HOST": cluster["server"]}
+        for setting, value in self._connection:
+            if value not in (own.get(setting), f"${setting}", f"${{{setting}}}"):
+                raise ClusterError(
+                    f"refused: {self._path.name} selects its own cluster, by {setting} or the same option of kubectl, "
+                    f"but this run is for context {name}; remove that setting from the file"
+                )
+        called = ", ".join(dict.fromkeys(each.function or each.name for each in self._changes))
         return Victim(kind="Experiment", name=str(self._document["title"]), reason=called or "no actions")
 
     def _footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
-        return footprints(context.rest, self.actions())
+        return footprints(context.rest, self._changes)
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback | None:
         scaled: list[ScaledWorkload] = []
         closed: list[str] | None = None
-        for action, arguments in self.actions():
-            if action in SCALE_ACTIONS:
-                workload = ScaledWorkload(
-                    SCALE_ACTIONS[action], str(arguments.get("ns", "default")), str(arguments["name"])
-                )
+        for activity in self._changes:
+            if kind := SCALE_ACTIONS.get(activity.function):
+                workload = ScaledWorkload(kind, str(activity.arguments["ns"]), str(activity.arguments.get("name")))
                 replicas = context.rest.get(workload.path, Deployment).spec.replicas  # a Scale has it in the same place
                 scaled.append(msgspec.structs.replace(workload, replicas=replicas or 0))
-            elif action in CORDON_ACTIONS:
+            elif activity.function in CORDON_ACTIONS:
                 closed = _cordoned(context)
-        if not scaled and closed is None:
-            return None
         before = {"scaled": msgspec.to_builtins(scaled), "closed": closed}
-        return rollback(restore, "uncordon the nodes and scale the workloads back", context.cluster, before)
+        steps = ["uncordon the nodes and scale the workloads back"] if scaled or closed is not None else []
+        if self._document.get("rollbacks"):
+            text = ", then ".join([f"run the rollbacks of {self._path.name}", *steps])
+            return rollback(roll_back_file, text, context.cluster, {"pending": str(self._pending_path), **before})
+        return rollback(restore, steps[0], context.cluster, before) if steps else None
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Return the cordoned nodes, and the pods in each namespace that the experiment touches."""
+        """Return the cordoned nodes, and the pods in each namespace that the file names, or else the application's."""
         observed = {"cordoned nodes": ", ".join(_cordoned(context)) or "none"}
-        for namespace in sorted(self._namespaces(victim)):
+        fallback = [context.app_namespace] if self.irreversible_actions() else []
+        for namespace in sorted(self._namespaces or fallback):
             pods = context.rest.items(resource_path("pods", namespace), Pod)
             names = sorted(f"{pod.name} {pod.metadata.uid[:8]}" for pod in pods)
             observed[f"pods in {namespace}"] = ", ".join(names) or "none"
@@ -164,31 +168,28 @@ class Custom(Fault):
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """Run the whole experiment and always its rollbacks. Raises `Interrupted` if a signal ended it."""
-        from chaoslib.experiment import run_experiment
+        self._failures = custom_execution.run(self._document, self._path, context.cluster, self._pending_path)
 
-        logging.getLogger("chaostoolkit").setLevel(logging.CRITICAL + 1)  # its messages are also in its journal
-        with official_client.use_cluster(context.cluster):
-            self._journal = run_experiment(
-                dict(self._document), settings={"runtime": {"rollbacks": {"strategy": "always"}}}
-            )
-        if self._journal["status"] == "interrupted":
-            raise Interrupted("a signal or by Chaos Toolkit")
-
-    def _check_journal(self, context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
-        """Check that the experiment's steady-state hypothesis held and its actions succeeded."""
-        failed = [
-            f"{run['activity']['name']}: {(run.get('exception') or ['no reason is known'])[-1].strip()}"
-            for run in self._journal.get("run") or ()
-            if run["status"] != "succeeded"
-        ]
-        if self._journal.get("deviated") or failed:
-            message = "; ".join(failed) or "its steady-state hypothesis does not hold"
-            return [checked("chaos-toolkit", False, message)]
-        return [checked("chaos-toolkit", True, f"ended as {self._journal.get('status')}")]
+    def _check_failures(self, context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+        """Check that the experiment's steady-state hypothesis held, and that its method and rollbacks succeeded."""
+        if self._failures is None:
+            return [checked("chaos-toolkit", None, "the experiment did not run to its end")]
+        return [checked("chaos-toolkit", not self._failures, "; ".join(self._failures) or "ended as completed")]
 
 
 def _cordoned(context: ExperimentContext) -> list[str]:
     return [node.name for node in context.nodes() if node.spec.unschedulable]
+
+
+@rollback_action("run-chaos-toolkit-rollbacks")
+def roll_back_file(
+    cluster: Cluster, pending: str, scaled: Sequence[Mapping[str, Any]], closed: Sequence[str] | None
+) -> None:
+    """Run those of a file's own rollbacks that have not succeeded yet, and then `restore`, even if they fail."""
+    try:
+        custom_execution.finish_rollbacks(cluster, Path(pending))
+    finally:
+        restore(cluster, scaled, closed)
 
 
 @rollback_action("restore-replicas-and-schedulability")

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from evenkeel.chaos.custom_activities import Activity, variable_names
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.cluster import Node
@@ -25,29 +26,22 @@ SCALE_ACTIONS = {
 Arguments = Mapping[str, Any]
 
 
-def footprints(rest: Rest, actions: Iterable[tuple[str, Arguments]]) -> list[Footprint]:
-    """Return the combined footprint of chaostoolkit-kubernetes actions, given by function name and arguments.
+def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
+    """Return the combined footprint of activities that change something.
 
-    The actions count as simultaneous, because Chaos Toolkit does not wait for a recovery between them.
+    They count as simultaneous, because Chaos Toolkit does not wait for a recovery between them.
 
     Raises:
-        ClusterError: The effect of an action is not known, or the cluster could not be read.
+        ClusterError: The effect of an activity is not known, or the cluster could not be read.
     """
     parts = []
-    for action, arguments in actions:
-        if "${" in str(arguments):
-            raise ClusterError(
-                f"can't tell which pods action {action} affects: "
-                "its arguments contain variables that are resolved only when it runs"
-            )
-        if action in ("cordon_node", "uncordon_node"):
-            continue
+    for activity in activities:
         try:
-            parts.append(_footprint(rest, action, arguments))
-        except (KeyError, TypeError, ValueError, re.error) as error:
-            raise ClusterError(
-                f"can't tell which pods action {action} affects: its arguments can't be parsed: {error}"
-            ) from error
+            part = _footprint(rest, activity.function, activity.arguments)
+        except (KeyError, TypeError, ValueError, OverflowError, re.error) as error:
+            raise ClusterError(f"can't tell which pods {activity.name!r} affects: {error}") from error
+        if part.max_pods > 0:
+            parts.append(part)
     if not parts:
         return []
     namespaces = {part.namespace for part in parts}
@@ -61,6 +55,10 @@ def footprints(rest: Rest, actions: Iterable[tuple[str, Arguments]]) -> list[Foo
 
 
 def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
+    if names := variable_names(arguments):
+        raise ValueError(f"the value of {', '.join(names)} is known only when it runs")
+    if action in ("cordon_node", "uncordon_node"):
+        return Footprint(max_pods=0)
     if action == "terminate_pods":
         return _terminated(rest, arguments)
     if action == "drain_nodes":
@@ -68,14 +66,14 @@ def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
         return Footprint(nodes=[node.name for node in nodes if arguments.get("name") in (None, "", node.name)])
     if action in SCALE_ACTIONS or action == "rollout_deployment":
         return _resized(rest, action, arguments)
-    raise ClusterError(f"Evenkeel does not know which pods the experiment's action {action} affects")
+    raise ValueError("Evenkeel does not know what it does")
 
 
 def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
-    namespace = arguments.get("ns", "default")
+    namespace = str(arguments["ns"])
     pods = rest.items(resource_path("pods", namespace), Pod, {"labelSelector": arguments.get("label_selector") or ""})
     uids = {pod.metadata.uid for pod in pods if re.search(arguments.get("name_pattern") or "", pod.name)}
-    count = int(arguments.get("qty", 1))
+    count = float(arguments["qty"])
     if arguments.get("all"):
         count = len(uids)
     elif arguments.get("mode") == "percentage":
@@ -84,13 +82,13 @@ def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
 
 
 def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
-    namespace = arguments.get("ns", "default")
-    path = resource_path(f"apps/v1/{SCALE_ACTIONS.get(action, 'deployments')}", namespace, arguments["name"])
+    namespace = str(arguments["ns"])
+    path = resource_path(f"apps/v1/{SCALE_ACTIONS.get(action, 'deployments')}", namespace, str(arguments["name"]))
     workload = rest.get(path, Deployment)  # a StatefulSet has its selector in the same place
     pods = rest.items(resource_path("pods", namespace), Pod)
     uids = {pod.metadata.uid for pod in pods if matches(workload.spec.selector, pod.labels)}
     if action in SCALE_ACTIONS:
-        count = max(0, len(uids) - int(arguments["replicas"]))
+        count = len(uids) - int(arguments["replicas"])
     else:
         count = deployment_bounds(workload, len(uids)).unavailable
     return Footprint(uids=uids, namespace=namespace, max_pods=count)

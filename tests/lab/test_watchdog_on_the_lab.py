@@ -1,4 +1,4 @@
-"""The watchdog rolls back a control-plane power cut after the runner is killed with SIGKILL."""
+"""The watchdog rolls back a control-plane power cut after SIGKILL, and a rollback hits only what was named."""
 
 from __future__ import annotations
 
@@ -13,13 +13,17 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.chaos import runner as experiments
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.lease import LEASE_NAME
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.chaos.settings import Settings
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.lab import Lab
+from tests.chaos import own_files
 from tests.lab.waiting import wait
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -102,3 +106,37 @@ def test_watchdog_rolls_back_a_control_plane_power_cut_when_the_runner_is_killed
     # the namespace is left under a Lease of its own, which goes with it
     wait("no Lease is left", lambda: not leased(context.rest), READY_WITHIN_S)
     wait("the cluster is as it was", lambda: not context.health_problems(), READY_WITHIN_S)
+
+
+def test_a_file_whose_rollbacks_delete_a_foreign_pod_is_refused(
+    lab: Lab, state: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("EVENKEEL_STATE", str(state))
+    context = ExperimentContext(lab, Rest.for_cluster(lab), parse("reference/web"))
+    wait("the cluster is steady", lambda: not context.health_problems(), 90)
+    pods = "/api/v1/namespaces/kube-system/pods"
+    foreign = next(pod for pod in context.rest.items(pods, Pod) if pod.ready)
+    file = own_files.write(
+        tmp_path,
+        method=[own_files.terminate(ns="reference", label_selector="app=web")],
+        rollbacks=[own_files.terminate(ns="kube-system", name_pattern=foreign.name)],
+    )
+    # The lab's own provider permits every namespace, so the lab is opened like a user's cluster.
+    settings = Settings(
+        cluster="kubeconfig",
+        kubeconfig=str(lab.kubeconfig),
+        context=lab.context or "",
+        context_named_by_user=True,
+        policy=own_files.policy(tmp_path),
+        allow_disruption=True,
+        accept_outage=True,
+        run_directory=str(tmp_path / "run"),
+    )
+    try:
+        result = experiments.run(file, settings)
+    finally:
+        experiments.clean_up(settings)
+    assert (result.verdict, result.injected) == ("unknown", None)
+    assert "not permitted in namespace kube-system" in result.reason
+    survivor = context.rest.get(f"{pods}/{foreign.name}", Pod).metadata
+    assert (survivor.uid, survivor.deletion_timestamp) == (foreign.metadata.uid, None)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -46,5 +47,7 @@ def test_the_api_is_probed_closely_only_when_it_is_the_subject(settings: Setting
 def test_a_users_experiment_tests_the_control_plane_if_it_may_hit_it(
     provider: dict[str, Any], may_hit_it: bool
 ) -> None:
-    fault = Custom({"title": "theirs", "method": [{"type": "action", "provider": provider}]})
+    fault = Custom(
+        {"title": "theirs", "method": [{"type": "action", "provider": {"type": "python", **provider}}]}, Path()
+    )
     assert ("file" in fault.control_plane_targets) == may_hit_it

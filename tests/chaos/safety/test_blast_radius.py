@@ -103,3 +103,26 @@ def test_a_service_is_listed_when_one_of_its_ports_loses_its_last_pod() -> None:
     both = msgspec.structs.replace(service("db", pods[0]), ports=[EndpointPort(name="sql"), EndpointPort(name="admin")])
     member = msgspec.structs.replace(service("db", pods[1]), ports=[EndpointPort(name="sql")])
     assert affected_names(pods, both, member) == ["Service db"]
+
+
+@pytest.mark.parametrize(("ready", "expected"), [(True, []), (False, ["Service db"])])
+def test_only_a_ready_endpoint_keeps_a_service_up(ready: bool, expected: list[str]) -> None:
+    pods = [pod("db-1-x", "a"), pod("db-1-y", "b")]
+    metadata = {"namespace": "shop", "labels": {"kubernetes.io/service-name": "db"}}
+    endpoint = {"addresses": ["ip-db-1-y"], "conditions": {"ready": ready}}
+    other = msgspec.convert({"metadata": metadata, "endpoints": [endpoint]}, EndpointSlice)
+    assert affected_names(pods, service("db", pods[0]), other) == expected
+
+
+@pytest.mark.parametrize(("namespace", "app"), [("other", "web"), ("shop", "other")])
+def test_the_pdb_of_other_pods_protects_nothing(namespace: str, app: str) -> None:
+    spec = {"selector": {"matchLabels": {"app": app}}}
+    manifest = {"metadata": {"namespace": namespace}, "spec": spec, "status": {"disruptionsAllowed": 0}}
+    drain = Footprint(nodes=["a"], budgets=[msgspec.convert(manifest, PodDisruptionBudget)])
+    assert affected_names([pod("web-1-x", "a")], footprints=(drain,)) == ["Deployment web"]
+
+
+def test_evenkeels_own_pods_are_not_listed() -> None:
+    manifest = msgspec.to_builtins(pod("probe-1-x", "a", owner=""))
+    manifest["metadata"]["labels"] = {"app.kubernetes.io/managed-by": "evenkeel"}
+    assert affected_names([msgspec.convert(manifest, Pod)]) == []

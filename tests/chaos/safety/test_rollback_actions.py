@@ -44,6 +44,7 @@ ACTION_NAMES = {
     "restore-node-link",
     "restore-replicas-and-schedulability",
     "restore-static-pod-manifests",
+    "run-chaos-toolkit-rollbacks",
     "start-etcd-members",
     "start-load-balancer",
     "start-node-service",
