@@ -23,6 +23,7 @@ unexport PYTHONDONTWRITEBYTECODE
 on_lab := $(filter lab,$(or $(CLUSTER),lab))
 
 .PHONY: help prober renderers keda setup run meanwhile chaos load reference test test-unit test-kind test-pythons nightly lint clean artifacts
+.PHONY: test-computing test-waiting test-timed test-lab
 help:
 	@printf '%s\n' \
 	'make run      an HA cluster comes up on this machine, is audited, broken, measured and reported on (Linux, root)' \
@@ -32,7 +33,7 @@ help:
 	'make load     the lab again, loaded: scaling, rolling updates, overload (15 minutes at the most)' \
 	'make reference' \
 	'              the whole architecture, one set of systems after the other; their leaders are killed' \
-	'make test     lint, the tests that need no cluster, then those on the lab' \
+	'make test     lint, the tests that need no cluster, then the whole path and the rollbacks on the lab' \
 	'make test-unit' \
 	'              the quick tests, which need neither root nor a network (about 2 minutes on 2 cores)' \
 	'make test-kind' \
@@ -137,10 +138,32 @@ test-unit: $(READY) prober
 	EVENKEEL_UNIT_TESTS=1 $(PYTHON_HERE) -m pytest tests -q -n logical --dist loadfile \
 	-m "not (integration or timed or lab or nightly or kind)" $(ARGS)
 
-test: setup lint
-	$(PYTHON_HERE) -m pytest tests -m "not lab and not nightly and not kind and not timed" -n logical --dist loadfile $(ARGS)
-	$(PYTHON_HERE) -m pytest tests -m "timed and not lab and not nightly" $(ARGS)
-	$(PYTHON_HERE) -m pytest tests -m "lab and not nightly" $(ARGS)
+# A phase of tests that fails does not stop the later ones.
+test:
+	@status=0; times=; for phase in setup lint test-computing test-waiting test-timed test-lab; do \
+	began=$$SECONDS; outcome=passed; $(MAKE) --no-print-directory $$phase || { outcome=FAILED; status=1; }; \
+	times+=$$(printf '\n%-15s %5d s  %s' $$phase $$((SECONDS - began)) $$outcome); \
+	[[ $$outcome = passed || $$phase = test-* ]] || break; done; \
+	printf '%s\n%-15s %5d s\n' "$$times" total $$SECONDS; exit $$status
+
+PHASE := $(PYTHON_HERE) -m pytest tests --durations 15
+NO_CLUSTER := not (lab or nightly or kind)
+WAITS := integration(waits=True)
+
+# The tests of a file stay together, because they share its servers.
+test-computing: $(READY) prober
+	$(PHASE) -m "$(NO_CLUSTER) and not timed and not $(WAITS)" -n logical --dist loadfile $(ARGS)
+
+# Two to a CPU leave it some idle time. A prober that waits 0.25 s for a CPU makes its experiment `unknown`.
+test-waiting: $(READY) prober
+	$(PHASE) -m "$(NO_CLUSTER) and not timed and $(WAITS)" --dist worksteal --maxprocesses 16 \
+	-n $$($(PYTHON_HERE) -c 'from evenkeel.base.cpus import usable_cpus; print(2 * usable_cpus())') $(ARGS)
+
+test-timed: $(READY) prober
+	$(PHASE) -m "$(NO_CLUSTER) and timed" $(ARGS)
+
+test-lab: $(READY) prober
+	$(PHASE) -m "lab and not nightly" $(ARGS)
 
 # Never part of `make test`: it needs Docker or Podman, and breaks a cluster that may be yours.
 test-kind: $(READY) prober

@@ -11,6 +11,7 @@ import pytest
 from hypothesis import settings
 
 from evenkeel.chaos.safety.rollback import EXTRA_PACKAGES_VARIABLE
+from evenkeel.kube.snapshot import gc_pause
 from evenkeel.lab.artifacts import ArtifactError
 from evenkeel.lab.artifacts.requirements import check_host
 from tests import cpu_contention
@@ -42,6 +43,13 @@ def cpu_was_contended() -> bool:
 def cpu_was_saturated() -> bool:
     """Return whether the CPUs had no idle time. The lab needs this test, because its processes always contend."""
     return meter.idle_share() < cpu_contention.MIN_IDLE_SHARE
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Hide the collected tests from the garbage collector. Each scan of them stalls the fake servers of a test."""
+    with gc_pause.paused():
+        return (yield)
 
 
 @pytest.hookimpl(tryfirst=True)

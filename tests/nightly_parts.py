@@ -6,7 +6,19 @@ import os
 import sys
 from collections.abc import Collection
 
-PARTS = ("standalone", "faults", "load", "dependencies", "prove", "stateful", "platform", "controls")
+PARTS = (
+    "standalone",
+    "lab",
+    "audit",
+    "experiments",
+    "faults",
+    "load",
+    "dependencies",
+    "prove",
+    "stateful",
+    "platform",
+    "controls",
+)
 """CONTRIBUTING.md says what each one tests."""
 WITHOUT_CONTROL_PLANE_FAULTS = frozenset({"dependencies", "prove", "stateful", "platform", "controls"})
 MIN_CPUS_FOR_THREE_CONTROL_PLANES = 4

@@ -47,7 +47,7 @@ jobs:
           PYTHON: ${{ steps.python.outputs.python-path }}
 
   full:
-    name: All tests, with the lab
+    name: Tests, with the lab
     runs-on: ubuntu-latest
     timeout-minutes: 120
     permissions: {contents: read}

@@ -21,6 +21,18 @@ COMMANDS = {
     **dict.fromkeys(("report", "cluster"), "Reports and clusters"),
 }
 """The panel in `--help` of each command. The module of the same name in this package provides it."""
+SUMMARIES = {
+    "audit": "Show what each failure would do to each service of a repository or a cluster.",
+    "init": "Write a first evenkeel.yaml, and a baseline of today's failures.",
+    "fix": "Print a diff that fixes causes of outages in manifests, overlays and Helm values.",
+    "explain": "Explain a control, a fault or a load test, or list them all.",
+    "run": "Run the whole suite on a cluster: the audit and, if permitted, faults and load tests.",
+    "prove": "Test a service or a namespace with real faults or load, and roll every change back.",
+    "report": "Show, compare and export the results of runs.",
+    "cluster": "Check a cluster, save a snapshot, print RBAC roles, or roll back a killed run.",
+    "lab": "Run the lab: a highly available Kubernetes cluster in Linux namespaces on this machine. Needs root.",
+}
+"""The first line of each command's help, so that `evenkeel --help` need not import it. A test keeps the two equal."""
 FORMER_COMMANDS = {
     "simulate": "audit --drain NODE",
     "rehearse": "audit --rehearse",
@@ -50,6 +62,7 @@ FORMER_COMMANDS = {
 ENTRY_POINT_GROUP = "evenkeel.commands"
 """Where a distribution registers a `typer.Typer` as a group of commands, as the lab does."""
 
+HELP_OPTIONS = ["-h", "--help"]
 EXIT_ABORTED = 130  # interrupted before or after the evaluation
 
 
@@ -64,22 +77,23 @@ class _Commands(TyperGroup):
 
 
 def build_app(arguments: list[str]) -> typer.Typer:
-    """Build the Typer app. If `arguments` name a command, only its module is imported, to start faster."""
+    """Build the Typer app. To start faster, it imports only the commands that `arguments` can reach."""
     app = typer.Typer(
         cls=_Commands,
         no_args_is_help=True,
         pretty_exceptions_enable=False,
-        context_settings={"help_option_names": ["-h", "--help"]},
+        context_settings={"help_option_names": HELP_OPTIONS},
         epilog="Start with: evenkeel audit PATH",
     )
     command = arguments[0] if arguments else ""
-    if command in COMMANDS:
-        app.add_typer(import_module(f"evenkeel.cli.{command}").app)
-    else:
-        plugins = {entry.name: entry for entry in entry_points(group=ENTRY_POINT_GROUP) if entry.name not in COMMANDS}
-        for name in () if command in plugins else COMMANDS:
+    plugins = {} if command in COMMANDS else {entry.name: entry for entry in entry_points(group=ENTRY_POINT_GROUP)}
+    names = [*COMMANDS, *sorted(plugins.keys() - COMMANDS.keys())]
+    for name in [command] if command in names else names:
+        if command in ("--version", *HELP_OPTIONS) and name in SUMMARIES:
+            app.add_typer(typer.Typer(), name=name, help=SUMMARIES[name])
+        elif name in COMMANDS:
             app.add_typer(import_module(f"evenkeel.cli.{name}").app)
-        for name in (command,) if command in plugins else sorted(plugins):
+        else:
             app.add_typer(plugins[name].load(), name=name)
     app.callback()(_options)  # a lone command stays a sub-command
     return app

@@ -15,7 +15,7 @@ import pytest
 from tests.chaos.fake_api import PODS, FakeApi
 from tests.chaos.run_process import KILLED, Run
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.fixture

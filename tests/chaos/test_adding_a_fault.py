@@ -15,7 +15,7 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.cli.chaos_text import faults_markdown
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -17,7 +17,7 @@ from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 WEB = Application("Deployment", "reference", "web")

@@ -16,7 +16,7 @@ from evenkeel.cli.main import build_app
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.safety.file_actions import remove, remove_if_gate_exists
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.fixture

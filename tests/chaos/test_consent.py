@@ -14,7 +14,7 @@ from evenkeel.chaos.settings import Settings
 from evenkeel.cli.chaos_text import plan_text
 from tests.chaos.fake_api import PODS, FakeApi, pod
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 WEB = "Service reference/web (4 Ready pods)"

@@ -20,7 +20,7 @@ from evenkeel.kube.clusters.cluster import ExternalUrls
 from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.kube.prometheus.series import Series
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 INJECTED, HEALTHY, NOW = 100.0, 112.0, 120.0

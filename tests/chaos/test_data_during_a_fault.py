@@ -16,7 +16,7 @@ from tests.chaos.data import servers
 from tests.chaos.data.servers import Server
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")

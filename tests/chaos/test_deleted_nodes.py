@@ -32,7 +32,7 @@ from evenkeel.kube.clusters.nodes import timer
 from tests.chaos import fake_api
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 VICTIM = "worker-2"  # runs most pods of the application

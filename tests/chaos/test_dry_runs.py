@@ -13,7 +13,7 @@ from evenkeel.chaos.safety.state import journal_paths
 from evenkeel.chaos.settings import Settings
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration
 
 
 EXPERIMENT_TARGETS = [

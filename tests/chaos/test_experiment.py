@@ -24,7 +24,7 @@ from evenkeel.kube.rest import RestError
 from tests.chaos.fake_api import PODS, RUN_LEASE, WRITES, FakeApi
 from tests.chaos.run_process import Run
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.fixture
@@ -47,6 +47,7 @@ def is_cleaned_up(api: FakeApi, settings: Settings) -> bool:
     return not leftovers and not any(Journal(path).pending() for path in journal_paths())
 
 
+@pytest.mark.timed
 def test_verified_fault_within_its_limits_passes_and_leaves_nothing_behind(api: FakeApi, settings: Settings) -> None:
     result = runner.run("pod-kill", settings)
     assert (result.verdict, result.fault, result.driver) == ("pass", "F-01", "any"), result.reason
@@ -71,6 +72,7 @@ def test_timestamps_of_an_experiment_are_in_order(settings: Settings) -> None:
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="compares the measured outage with the simulated one of 1 s")
+@pytest.mark.timed
 def test_outage_over_the_limit_fails_with_the_measured_duration(api: FakeApi, settings: Settings) -> None:
     api.app_outage_s = 1.0
     result = runner.run("pod-kill", settings)
@@ -142,6 +144,7 @@ def test_fault_is_not_injected_without_a_baseline_after_setup(
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
+@pytest.mark.timed
 def test_app_rate_limits_the_probes_of_the_application(api: FakeApi, settings: Settings) -> None:
     result = runner.run("pod-kill", msgspec.structs.replace(settings, app_rate=5))
     requests = {target.name: target.requests for target in result.targets}

@@ -20,7 +20,7 @@ from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED, Run
 from tests.kube.access.environment import Plugin
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def use_exec_plugin(api: FakeApi, settings: Settings, plugin: dict[str, Any]) -> None:
@@ -49,6 +49,7 @@ def test_a_token_that_is_revoked_during_the_fault_is_replaced(api: FakeApi, sett
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
+@pytest.mark.timed
 def test_a_token_is_refreshed_before_it_expires(
     api: FakeApi, settings: Settings, plugin: Plugin, monkeypatch: pytest.MonkeyPatch
 ) -> None:

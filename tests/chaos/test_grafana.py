@@ -22,7 +22,7 @@ from evenkeel.chaos.result import Result
 from evenkeel.chaos.settings import Settings
 from tests.adversarial.secrets.authority import Authority
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 RESULT = Result(
@@ -100,6 +100,7 @@ def test_a_refused_token_is_a_warning_that_names_the_variable_and_never_the_toke
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="expects the request to give up within 3 s")
+@pytest.mark.timed
 def test_request_to_an_unresponsive_grafana_times_out(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(grafana, "TIMEOUT_S", 0.2)
     with socket.create_server(("127.0.0.1", 0)) as silent:

@@ -17,7 +17,7 @@ from evenkeel.chaos.settings import Settings
 from evenkeel.chaos.stopping import outages
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def samples(pattern: str) -> list[Sample]:

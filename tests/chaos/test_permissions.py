@@ -21,7 +21,7 @@ from evenkeel.kube.clusters.cluster import Capability
 from tests.chaos.fake_api import FakeApi, kube_proxy
 from tests.chaos.permissions import covers, required_permission
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 ROLE_FILE = Path(__file__).parents[2] / "deploy" / "rbac" / "disruptor.yaml"

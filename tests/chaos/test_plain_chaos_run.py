@@ -21,7 +21,7 @@ from evenkeel.chaos.safety.journal import Journal
 from evenkeel.kube.objects.pod import LabelSelector, Requirement
 from tests.chaos.fake_api import PODS, RUN_LEASE, TEMPLATE, WRITES, FakeApi, pod
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 ROOT = Path(__file__).resolve().parents[2]

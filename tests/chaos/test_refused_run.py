@@ -10,7 +10,7 @@ import pytest
 
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def run(api: FakeApi, folder: Path, *options: str) -> subprocess.CompletedProcess[str]:

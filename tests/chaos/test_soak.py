@@ -22,7 +22,7 @@ from evenkeel.cli.prove import app
 from evenkeel.kube.clusters.cluster import Capability
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 ALL_CANDIDATES = soak.candidates(frozenset(Capability))

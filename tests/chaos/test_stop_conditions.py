@@ -24,7 +24,7 @@ from evenkeel.cli.chaos_text import result_text
 from tests.chaos.fake_api import FakeApi
 from tests.kube.prometheus.server import serving
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 PATCH_BUSIEST_NODE = "PATCH /api/v1/nodes/worker-2"

@@ -38,6 +38,20 @@ def test_help_lists_nine_commands_with_audit_first() -> None:
     assert listed == ["audit", "init", "fix", "explain", "run", "prove", "report", "cluster", "lab"]
 
 
+def test_help_summarizes_each_command_as_its_own_help_does() -> None:
+    commands = command_line().commands
+    assert {name: str(command.help).partition("\n")[0] for name, command in commands.items()} == main.SUMMARIES
+
+
+@pytest.mark.parametrize("option", ["--version", "--help", "-h"])
+def test_version_and_help_import_neither_a_command_nor_the_engine(option: str) -> None:
+    code = "import atexit, sys; atexit.register(lambda: print(*sys.modules, file=sys.stderr)); "
+    code += "import evenkeel.cli.main as m; m.main()"
+    printed = subprocess.run([sys.executable, "-c", code, option], capture_output=True, text=True, check=True)
+    imported = {name for name in printed.stderr.split() if re.match(r"evenkeel\.(?!base)|pytest|yaml", name)}
+    assert imported == {"evenkeel.cli", "evenkeel.cli.main", "evenkeel.cli.help_layout"}
+
+
 @pytest.mark.parametrize("command", ["", "audit", "prove", "report show"])
 def test_a_flag_is_shown_without_a_value(command: str) -> None:
     text = evenkeel(f"{command} -h").stdout

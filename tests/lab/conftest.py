@@ -15,6 +15,11 @@ from evenkeel.lab.layout import Topology
 from tests.nightly_parts import control_planes_for
 
 
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Run the whole path first. Its audit needs a new lab, in which no fault has moved or restarted a pod."""
+    items.sort(key=lambda item: item.path.name != "test_the_whole_path.py")
+
+
 @pytest.fixture(scope="session")
 def lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
     """A lab with fast timings and three workers. `control_planes_for` decides the number of control-plane nodes."""

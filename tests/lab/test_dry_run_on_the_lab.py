@@ -16,7 +16,7 @@ from evenkeel.lab.lab import Lab
 from tests.lab import condition
 from tests.lab.waiting import wait
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
 
 
 def experiment_targets() -> list[tuple[str, str]]:

@@ -13,7 +13,7 @@ from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 from tests.lab.waiting import wait
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
 
 SCHEDULER = "kube-scheduler"
 

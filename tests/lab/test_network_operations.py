@@ -13,7 +13,7 @@ from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.readiness import api_missing
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="lab")]
 
 SCHEDULER = "kube-scheduler"
 

@@ -17,7 +17,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.lab.machines.power import TIMER_SLACK_NS
 from evenkeel.lab.timings import FAST
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="lab")]
 
 ROOT = Path(__file__).resolve().parents[2]
 KILLED_WHILE_CUTTING = """

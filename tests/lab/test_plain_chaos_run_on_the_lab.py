@@ -14,7 +14,7 @@ from evenkeel.chaos import experiment, runner
 from evenkeel.lab.lab import Lab
 from tests.lab import killing
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
 
 
 def test_chaos_run_journals_the_hypothesis_before_and_after_the_fault(

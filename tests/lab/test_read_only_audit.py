@@ -14,7 +14,7 @@ import yaml
 
 from evenkeel.lab.lab import Lab
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="audit")]
 
 ROLE = Path(__file__).parents[2] / "deploy" / "rbac" / "auditor.yaml"
 ACCOUNT = ("--namespace=evenkeel-audit", "evenkeel-auditor")

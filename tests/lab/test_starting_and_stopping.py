@@ -22,7 +22,7 @@ from evenkeel.lab.machines.node import CONTROL_PLANE_CPU_WEIGHT, WORKER_CPU_WEIG
 from evenkeel.lab.network.balancers import BALANCER_CPU_WEIGHT
 from tests.lab.waiting import wait
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="lab")]
 
 EVENKEEL = [sys.executable, "-m", "evenkeel"]
 

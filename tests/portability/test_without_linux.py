@@ -16,7 +16,7 @@ from evenkeel.base.timing.waiting import attempts
 from tests.adversarial.watchdog import conftest as watchdog_fixtures
 from tests.chaos.run_process import KILLED, ROOT, WATCHDOG_TIMEOUT_S
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 api = watchdog_fixtures.api

@@ -9,7 +9,7 @@ from evenkeel.chaos.settings import Settings
 from tests.adversarial.measurement.conftest import OnInjection
 from tests.chaos.prober.local_server import LocalServer
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def test_result_is_unknown_when_responses_come_from_a_cache(

@@ -10,7 +10,7 @@ from evenkeel.chaos import runner
 from evenkeel.chaos.faults.pods.pod_kill import PodKill
 from evenkeel.chaos.settings import Settings
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def test_result_is_unknown_when_no_target_has_a_recovery_objective(

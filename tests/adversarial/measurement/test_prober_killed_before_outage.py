@@ -11,7 +11,7 @@ from evenkeel.chaos.settings import Settings
 from tests.adversarial.measurement.conftest import OnInjection, signal_prober
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.mark.parametrize("signum", [signal.SIGKILL, signal.SIGTERM])

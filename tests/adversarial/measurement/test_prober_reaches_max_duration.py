@@ -10,7 +10,7 @@ from evenkeel.chaos.settings import Settings
 from tests.adversarial.measurement.conftest import OnInjection, current_prober
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def test_result_is_unknown_when_the_prober_reaches_its_maximum_duration(

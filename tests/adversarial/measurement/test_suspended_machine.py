@@ -12,7 +12,7 @@ from evenkeel.chaos.prober.prober import Prober
 from evenkeel.chaos.prober.sample import Recording, suspended_s
 from evenkeel.chaos.settings import Settings
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def test_suspended_time_is_the_difference_between_two_clocks(

@@ -16,7 +16,7 @@ from evenkeel.chaos.settings import Settings
 from tests.adversarial.measurement.conftest import OnInjection, current_prober
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def truncate_half(path: Path, _: Path) -> None:

@@ -15,7 +15,7 @@ from evenkeel.chaos.settings import Settings
 from tests.chaos.fake_api import PODS, FakeApi
 from tests.chaos.prober.local_server import LocalServer
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.mark.parametrize(("mode", "message"), [("bad", " of "), ("cached", "came from a cache"), ("hang", "app")])

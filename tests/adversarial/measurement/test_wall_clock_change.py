@@ -12,7 +12,7 @@ from evenkeel.chaos.settings import Settings
 from tests.adversarial.measurement.conftest import OnInjection
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.mark.parametrize(("outage_s", "verdict"), [(0.0, "pass"), (0.6, "fail")])

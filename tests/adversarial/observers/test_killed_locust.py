@@ -11,7 +11,7 @@ import pytest
 from evenkeel.chaos.load.traffic import LocustProcess
 from tests.adversarial.observers.load import record_traffic
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.mark.parametrize(("signum", "message"), [(signal.SIGKILL, "SIGKILL"), (signal.SIGTERM, "recorded nothing in")])

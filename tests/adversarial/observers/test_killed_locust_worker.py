@@ -10,7 +10,7 @@ import pytest
 from evenkeel.chaos.load.traffic import LocustProcess
 from tests.adversarial.observers.load import record_traffic
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def test_killed_worker_leaves_a_traffic_gap(tmp_path: Path) -> None:

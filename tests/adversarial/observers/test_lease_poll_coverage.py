@@ -20,7 +20,7 @@ from evenkeel.kube.rest import Rest
 from tests.adversarial.observers import elections
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 LEASE = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler"

@@ -15,7 +15,7 @@ from evenkeel.kube.clusters import open_cluster
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 METRICS = "/apis/metrics.k8s.io/v1beta1/namespaces/reference/pods"
@@ -49,6 +49,7 @@ def api() -> Iterator[FakeApi]:
 
 @pytest.mark.parametrize("usage", [{"cpu": "5q"}, {"cpu": "lots"}])
 @pytest.mark.rerun_if_cpu_starved(reason="counts the samples taken in one second")
+@pytest.mark.timed
 def test_sampler_survives_invalid_quantities_from_the_metrics_api(
     api: FakeApi, tmp_path: Path, usage: dict[str, Any]
 ) -> None:

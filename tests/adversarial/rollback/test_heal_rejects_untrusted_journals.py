@@ -13,7 +13,7 @@ import pytest
 
 from tests.adversarial.rollback.conftest import Heal
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 NOBODY = 65534

@@ -13,7 +13,7 @@ from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.adversarial.rollback.conftest import Heal
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ from tests.adversarial.rollback.conftest import Heal
 from tests.adversarial.watchdog.conftest import Start
 from tests.chaos.fake_api import RUN_LEASE, FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def test_active_run_is_not_rolled_back(run: Start, heal: Heal, api: FakeApi) -> None:

@@ -13,7 +13,7 @@ from tests.adversarial.watchdog.conftest import Start
 from tests.chaos.fake_api import FakeApi
 from tests.processes import is_running
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def test_heal_reports_a_retrying_watchdog_and_can_take_over(run: Start, heal: Heal, api: FakeApi) -> None:

@@ -14,7 +14,7 @@ from tests.adversarial.watchdog.conftest import Start
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import WATCHDOG_TIMEOUT_S
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.mark.parametrize("signum", [signal.SIGCONT, signal.SIGKILL])

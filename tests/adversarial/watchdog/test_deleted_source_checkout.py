@@ -11,7 +11,7 @@ from tests.adversarial.watchdog.conftest import Start
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import ROOT
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 FOLDERS = ("evenkeel", "experiments", "fixtures", "reports")

@@ -22,7 +22,7 @@ from evenkeel.chaos.safety import leftovers
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED, WATCHDOG_TIMEOUT_S, Run
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 OUTAGE_S = 2.0  # the application's outage after a pod kill, which exceeds its recovery objective

@@ -10,7 +10,7 @@ import pytest
 from tests.adversarial.watchdog.conftest import Start
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def test_watchdog_rolls_back_when_paths_are_relative(run: Start, api: FakeApi, tmp_path: Path) -> None:

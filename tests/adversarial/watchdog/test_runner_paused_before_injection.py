@@ -11,7 +11,7 @@ from tests.adversarial.watchdog.conftest import Start, when_journalled
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import WATCHDOG_TIMEOUT_S
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 LAST_READ = "GET /api/v1/pods"  # before the node is cordoned

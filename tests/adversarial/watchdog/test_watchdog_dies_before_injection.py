@@ -9,7 +9,7 @@ import pytest
 from tests.adversarial.watchdog.conftest import Start, when_journalled
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.mark.parametrize("signum", [signal.SIGKILL, signal.SIGSTOP])

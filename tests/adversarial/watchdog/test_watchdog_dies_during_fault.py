@@ -7,7 +7,7 @@ import pytest
 from tests.adversarial.watchdog.conftest import Start
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 def test_runner_rolls_back_when_its_watchdog_is_killed(run: Start, api: FakeApi) -> None:

@@ -22,7 +22,7 @@ from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import OWN_PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.fixture
@@ -85,6 +85,7 @@ def test_client_with_an_incomplete_log_reports_the_reason(
     assert message in client.log_problem
 
 
+@pytest.mark.timed
 def test_samples_written_while_the_log_was_unreadable_are_read_later(
     kubelet: FakeKubelet, client: Client, tmp_path: Path
 ) -> None:
@@ -103,6 +104,7 @@ def test_samples_written_while_the_log_was_unreadable_are_read_later(
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="compares the age of the last log line with 5 s")
+@pytest.mark.timed
 def test_client_clock_is_mapped_to_the_local_clock_from_its_log(client: Client, kubelet: FakeKubelet) -> None:
     before = time.monotonic()
     client.read_log()

@@ -35,7 +35,7 @@ from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service
 from tests.chaos.prober.servers import Request, grpc_server, http_server, response
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 SECRET = "s3cr3t"

@@ -26,7 +26,7 @@ from tests.chaos.fake_api import OWN_PODS, PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service
 from tests.chaos.run_process import Run
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 KILLED = f"DELETE {PODS}/web-0"
@@ -68,6 +68,7 @@ def after_injection(api: FakeApi, action: Callable[[], None], after_s: float = 0
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="compares the measured outage with the simulated one of 2.5 s")
+@pytest.mark.timed
 def test_outage_is_measured_without_an_external_address(
     api: FakeApi, settings: Settings, kubelet: FakeKubelet, tmp_path: Path
 ) -> None:

@@ -12,7 +12,7 @@ from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.settings import Settings
 from tests.chaos.fake_api import PODS, FakeApi, kube_proxy
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 SYSTEM_PODS = "/api/v1/namespaces/kube-system/pods"

@@ -22,9 +22,6 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, change, observation_of, required_steps
 
-pytestmark = pytest.mark.timed
-
-
 ROLLING = Victim(kind="Nodes", name="w1, w2", nodes=("w1", "w2"), target="rolling")
 CLUSTER = Victim(kind="Cluster", name="lab", nodes=("master-1", "worker-1"), leader_of=ELECTED_COMPONENTS, replicas=1)
 

@@ -18,7 +18,7 @@ from evenkeel.chaos.result import Check
 from evenkeel.kube.client import Client
 from evenkeel.kube.rest import Rest, RestError
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 WatchEvents = list[dict[str, Any]]

@@ -21,7 +21,7 @@ from evenkeel.chaos.prober.outage import compute_outage, find_stalls
 from evenkeel.chaos.prober.sample import Outcome, Sample
 from tests.chaos.fake_kubelet import ARCHITECTURE, FakeDns
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 KEY = "0123"

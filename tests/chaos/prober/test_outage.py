@@ -25,9 +25,6 @@ from evenkeel.chaos.prober.outage import (
 )
 from evenkeel.chaos.prober.sample import Outcome, Sample
 
-pytestmark = pytest.mark.timed
-
-
 INTERVAL = 0.05
 no_deadline = settings(deadline=None)  # on a busy machine a deadline is a matter of luck
 

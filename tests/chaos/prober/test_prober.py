@@ -25,7 +25,7 @@ from evenkeel.chaos.prober.sample import Outcome, Sample, SamplesError, read
 from tests.chaos.prober.local_server import LocalServer
 from tests.processes import is_running
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -57,6 +57,7 @@ def outcomes(samples: list[Sample]) -> set[Outcome]:
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="counts the probes sent in one second")
+@pytest.mark.timed
 def test_probes_are_sent_on_schedule_over_new_connections(server: LocalServer, tmp_path: Path) -> None:
     samples = probe(tmp_path, 1.0, Target(name="t", url=server.url, interval_s=0.02))["t"]
     assert 40 <= len(samples) <= 60
@@ -71,6 +72,7 @@ def test_probes_send_cache_control_no_cache(server: LocalServer, tmp_path: Path)
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="counts connections, and a slow response makes the prober open another")
+@pytest.mark.timed
 def test_connections_are_reused_when_configured(server: LocalServer, tmp_path: Path) -> None:
     samples = probe(tmp_path, 0.6, Target(name="t", url=server.url, interval_s=0.02, reuse=True))["t"]
     assert outcomes(samples) == {Outcome.OK}
@@ -78,6 +80,7 @@ def test_connections_are_reused_when_configured(server: LocalServer, tmp_path: P
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="compares the probe count and latencies with the schedule")
+@pytest.mark.timed
 def test_a_target_that_hangs_does_not_stop_the_schedule(server: LocalServer, tmp_path: Path) -> None:
     server.mode = "hang"
     samples = probe(tmp_path, 1.0, Target(name="t", url=server.url, interval_s=0.02, timeout_s=0.3))["t"]
@@ -116,6 +119,7 @@ def test_each_write_has_a_unique_key(server: LocalServer, tmp_path: Path) -> Non
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="compares a measured outage with its real duration")
+@pytest.mark.timed
 def test_measured_outage_matches_the_real_duration(server: LocalServer, tmp_path: Path) -> None:
     target = Target(name="t", url=server.url, interval_s=0.02)
     with Prober(Config(targets=[target], samples=str(tmp_path / "samples"))) as prober:
@@ -133,6 +137,7 @@ def test_measured_outage_matches_the_real_duration(server: LocalServer, tmp_path
     assert abs(window.start - began) <= window.error_bar + 0.02
 
 
+@pytest.mark.timed
 def test_paused_prober_records_a_stall_and_no_failures(server: LocalServer, tmp_path: Path) -> None:
     target = Target(name="t", url=server.url, interval_s=0.02, timeout_s=LONG_TIMEOUT_S)
     with Prober(Config(targets=[target], samples=str(tmp_path / "samples"))) as prober:
@@ -149,6 +154,7 @@ def test_paused_prober_records_a_stall_and_no_failures(server: LocalServer, tmp_
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="counts the probes recorded in 0.6 s")
+@pytest.mark.timed
 def test_samples_can_be_read_while_the_prober_runs(server: LocalServer, tmp_path: Path) -> None:
     with Prober(Config(targets=[Target(name="t", url=server.url)], samples=str(tmp_path / "samples"))) as prober:
         time.sleep(0.6)
@@ -318,6 +324,7 @@ class LineHandler(socketserver.StreamRequestHandler):
                 return
 
 
+@pytest.mark.timed
 def test_tcp_probe_outcome_depends_on_the_response_text(tmp_path: Path) -> None:
     """One byte is removed from the file."""
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), LineHandler) as server:

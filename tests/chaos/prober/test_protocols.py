@@ -24,7 +24,7 @@ from tests.chaos.fake_kubelet import ARCHITECTURE
 from tests.chaos.prober.servers import Request, grpc_server, http_server, response
 from tests.programs import program
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 Send = Callable[..., Outcome]
@@ -141,6 +141,7 @@ def test_a_huge_response_is_not_read_to_its_end(send: Send) -> None:
         assert send(f"http://127.0.0.1:{port}/") is Outcome.TOO_LARGE
 
 
+@pytest.mark.timed
 def test_each_target_has_its_own_timeout(send: Send) -> None:
     def slowly(_: Request) -> list[bytes]:
         time.sleep(1.2)

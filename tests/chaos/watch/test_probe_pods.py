@@ -21,7 +21,7 @@ from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.fake_api import OWN_PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @dataclass

@@ -19,7 +19,7 @@ from evenkeel.lab.machines import node
 from tests.kube.artifacts.registry import serving
 from tests.processes import is_running
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="lab")]
 
 SAMPLE = "registry.example/sample:v1"
 

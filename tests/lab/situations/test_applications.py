@@ -9,7 +9,7 @@ from tests.lab.situations.auditor import Auditor
 from tests.lab.situations.proof import prove
 from tests.lab.situations.situation import Situation
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="audit")]
 
 
 @pytest.mark.parametrize("situation", SITUATIONS, ids=lambda each: each.name)
