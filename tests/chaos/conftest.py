@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -39,15 +40,23 @@ def state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return path
 
 
+@cache
+def _with_short_waits(folder: Path) -> dict[str, str]:
+    texts = {}
+    for path in folder.rglob("*.yaml"):
+        document = yaml.load(path.read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
+        document["method"][0]["provider"]["arguments"] |= SHORT_WAITS
+        texts[path.name] = json.dumps(document)  # which is YAML
+    return texts
+
+
 @pytest.fixture
 def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Return a directory with copies of the shipped experiment files that differ only in their shorter waits."""
     folder = tmp_path / "experiments"
     folder.mkdir()
-    for path in experiment.FOLDER.rglob("*.yaml"):
-        document = yaml.load(path.read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
-        document["method"][0]["provider"]["arguments"] |= SHORT_WAITS
-        (folder / path.name).write_text(json.dumps(document))  # which is YAML
+    for name, text in _with_short_waits(experiment.FOLDER).items():
+        (folder / name).write_text(text)
     monkeypatch.setattr(experiment, "FOLDER", folder)
     return folder
 
