@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import math
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -82,9 +82,12 @@ class Outcome:
 class Chaos:
     """Runs faults for one test. Get it from the fixture `chaos`."""
 
-    def __init__(self, settings: Settings, request: pytest.FixtureRequest) -> None:
+    def __init__(
+        self, settings: Settings, request: pytest.FixtureRequest, before_fault: Callable[[], None] = lambda: None
+    ) -> None:
         self._settings = settings
         self._request = request
+        self._before_fault = before_fault
 
     def assert_survives(
         self,
@@ -120,12 +123,11 @@ class Chaos:
             ValueError: `max_outage_s` is negative or not finite.
         """
         __tracebackhide__ = True
-        from evenkeel.audit.plugin import get_session
         from evenkeel.cli.chaos_text import result_text
 
         if max_outage_s is not None and not 0 <= max_outage_s < math.inf:
             raise ValueError(f"max_outage_s={max_outage_s} is not a limit: give a finite number of seconds, at least 0")
-        get_session(self._request.config).check_target()
+        self._before_fault()
         arguments = {
             "app": app,
             "edges": edges,
@@ -180,8 +182,9 @@ def chaos(request: pytest.FixtureRequest) -> Iterator[Chaos]:
             "gevent has replaced the threads that guard a fault: pass the locustfile's path instead of importing it",
             pytrace=False,
         )
+    from evenkeel.audit.plugin import get_session
     from evenkeel.chaos import plugin, runner
 
     settings = plugin.prepare(config)
-    yield Chaos(settings, request)
+    yield Chaos(settings, request, before_fault=get_session(config).check_target)
     runner.clean_up(settings)

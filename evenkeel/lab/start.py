@@ -31,7 +31,7 @@ _KUBE_PROXY = f"{_WORKLOADS}/kube-system/daemonsets/kube-proxy"
 _STARTING_WORKLOADS = "starting DNS, metrics-server, Prometheus and the reference application"
 _BACKUP = "etcd-backup"
 # As a BestEffort pod, it gets no CPU while pods start, and keeps sending requests to those that have ended.
-_REQUEST_CPU_FOR_KUBE_PROXY = ["set", "resources", "daemonset/kube-proxy", "-nkube-system", "--requests=cpu=100m"]
+_REQUEST_CPU_FOR_KUBE_PROXY = ["set", "resources", "daemonset/kube-proxy", "-nkube-system", "--requests=cpu=50m"]
 _APPLY = ["apply", "--server-side", "-f", "-"]
 
 

@@ -18,7 +18,7 @@ from evenkeel.testing import Chaos
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import SERVICES, create_service
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.integration(waits=True)
 
 WithPolicy = Callable[[str], Settings]
 

@@ -15,7 +15,7 @@ from evenkeel.chaos.settings import Settings
 from evenkeel.cli.main import main
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.mark.parametrize("error", [AttributeError, KeyError, ValueError])

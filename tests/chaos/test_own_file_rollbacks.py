@@ -22,7 +22,7 @@ from evenkeel.kube.access import ClusterError
 from tests.chaos.fake_api import PODS, FakeApi
 from tests.chaos.own_files import Step, hypothesis, probe, process, python, shell, terminate, write
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.integration(waits=True)
 
 EVENKEEL = (sys.executable, "-m", "evenkeel")
 

@@ -14,7 +14,7 @@ from tests.chaos.load.simulated import SimulatedCluster
 from tests.chaos.prober.local_server import LocalServer
 from tests.chaos.traffic.shop import serving, write_locustfile
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.integration(waits=True)
 
 
 HPA_PATH = "/apis/autoscaling/v2/namespaces/reference/horizontalpodautoscalers"

@@ -15,7 +15,7 @@ from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest
 from tests.chaos.load.simulated import SimulatedCluster
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.fixture

@@ -18,7 +18,7 @@ from tests.chaos.load.simulated import SimulatedCluster
 from tests.chaos.prober.local_server import LocalServer
 from tests.chaos.test_starvation import share_machine
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.integration(waits=True)
 
 
 SHARED_NAMESPACE = f"/api/v1/namespaces/{run_namespace.NAMESPACE}"

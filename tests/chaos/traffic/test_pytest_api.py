@@ -21,7 +21,7 @@ from tests.chaos.fake_api import RUN_LEASE, FakeApi
 from tests.chaos.run_process import INTERRUPTIBLE, ROOT, RUN_OBJECT_PATHS
 from tests.chaos.traffic.shop import Shop, write_locustfile
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.integration(waits=True)
 
 EXAMPLE = ROOT / "examples" / "pytest"
 PROGRAM = """

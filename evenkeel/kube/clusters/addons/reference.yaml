@@ -107,8 +107,8 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 3
           resources:
-            # The request is also its share of a busy node. With less than kube-proxy's, it took a second more to start.
-            requests: {cpu: 200m, memory: 32Mi}
+            # The request is also its share of a busy node. With less than kube-proxy's, it starts slowly.
+            requests: {cpu: 100m, memory: 32Mi}
             limits: {memory: 128Mi}
 ---
 apiVersion: v1
