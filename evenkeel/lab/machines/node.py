@@ -26,7 +26,8 @@ _ENVIRONMENT = {"PATH": PATH, "HOME": "/root", "KUBECONFIG": "/etc/kubernetes/ad
 # A real control-plane node shares no CPUs with workers. Here, starting pods would otherwise slow every API server.
 CONTROL_PLANE_CPU_WEIGHT = 4
 # Every node reacts to a deleted pod. With a weight of 1, the worker that starts its replacement waits for the others.
-WORKER_CPU_WEIGHT = 3
+# With 3, leaders lost their Leases on a busy machine.
+WORKER_CPU_WEIGHT = 2
 _BOOT_SCRIPT = Path(__file__).with_name("boot.sh")
 _DATABASES = ("meta.db", "metadata.db")
 

@@ -17,7 +17,7 @@ from evenkeel.lab.layout import VIRTUAL_IP, Machine
 from evenkeel.lab.machines import power
 from evenkeel.lab.spec import LabSpec
 
-BALANCER_CPU_WEIGHT = 3  # that of a worker, so that starting pods do not delay the health checks
+BALANCER_CPU_WEIGHT = 2  # that of a worker, so that starting pods do not delay the health checks
 
 
 def write_config(spec: LabSpec, balancer: Machine) -> None:
