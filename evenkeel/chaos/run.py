@@ -164,7 +164,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
                 experiment_run.problems.append(f"{type(error).__name__}: {error}")
         progress.report("evaluating")
         conclusion = _annotated(collect(experiment_run), experiment_run)
-    built_in = fault.id in catalogue.all_faults()  # the actions of a user's own file may not be repeatable
+    built_in = catalogue.is_built_in(fault)  # the actions of a user's own file may not be repeatable
     record = conclusion.record
     return conclusion, built_in and experiment_run.recovered and not record.problems and record.stop is None
 

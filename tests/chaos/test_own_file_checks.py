@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from evenkeel.chaos import runner
 from evenkeel.chaos.settings import Settings
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.fake_api import FakeApi, pod
 from tests.chaos.own_files import Step, http, hypothesis, policy, probe, process, python, shell, terminate, write
 
@@ -78,6 +79,15 @@ def test_own_code_needs_consent_anywhere_and_a_dry_run_does_not_import_it(
 def test_a_namespace_is_found_however_it_is_named(refusals: Refusals, step: Step, namespace: str) -> None:
     variables = {"configuration": {"other": "payments"}, "secrets": {"k8s": {"hidden": "payments"}}}
     assert f"namespace {namespace};" in refusals({"rollbacks": [step], **variables}, consent=True)
+
+
+@pytest.mark.parametrize("profile", ["lab", "kind"])
+def test_a_foreign_namespace_is_refused_on_a_disposable_cluster_too(
+    settings: Settings, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, profile: str
+) -> None:
+    monkeypatch.setattr(KubeconfigCluster, "disposable", True)
+    file = write(tmp_path, rollbacks=[terminate(ns="payments")])
+    assert "namespace payments" in " ".join(runner.plan(file, replace(settings, profile=profile)).refusals)
 
 
 def test_reads_and_bounded_actions_need_no_consent(refusals: Refusals) -> None:

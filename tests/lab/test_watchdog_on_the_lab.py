@@ -19,7 +19,6 @@ from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.lease import LEASE_NAME
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.lab import Lab
@@ -121,12 +120,8 @@ def test_a_file_whose_rollbacks_delete_a_foreign_pod_is_refused(
         method=[own_files.terminate(ns="reference", label_selector="app=web")],
         rollbacks=[own_files.terminate(ns="kube-system", name_pattern=foreign.name)],
     )
-    # The lab's own provider permits every namespace, so the lab is opened like a user's cluster.
-    settings = Settings(
-        cluster="kubeconfig",
-        kubeconfig=str(lab.kubeconfig),
-        context=lab.context or "",
-        context_named_by_user=True,
+    settings = experiments.settings_for(
+        lab,
         policy=own_files.policy(tmp_path),
         allow_disruption=True,
         accept_outage=True,

@@ -41,3 +41,8 @@ def fault(fault_id: str) -> Fault:
         return all_faults()[fault_id]
     except KeyError:
         raise KeyError(f"no fault {fault_id!r}; choose one of {', '.join(all_faults())}") from None
+
+
+def is_built_in(candidate: Fault) -> bool:
+    """Return whether a fault is one of the catalogue, and not a user's own file."""
+    return candidate.id in all_faults()

@@ -12,6 +12,7 @@ from evenkeel.chaos.checks import audit_detection
 from evenkeel.chaos.context import ExperimentContext
 from evenkeel.chaos.crash import raise_if_crash
 from evenkeel.chaos.experiment_run import ExperimentRun
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault_checks import Stage, audited_controls
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.interrupt import Interrupted
@@ -29,8 +30,8 @@ POLL_S = 0.2
 def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) -> list[Refusal]:
     """Return all reasons not to inject the fault into `victim` now.
 
-    Unless the cluster is disposable, only the application's namespace, the run's namespace and those named in the
-    profile may be disrupted. The blast radius is ignored if the policy lists the fault under `disruption.beyond`.
+    Only the application's namespace, the run's namespace and those named in the profile may be disrupted, except by a
+    built-in fault on a disposable cluster. The blast radius is ignored for a fault under `disruption.beyond`.
 
     Raises:
         RestError: The cluster could not be read.
@@ -38,12 +39,13 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
     fault = run.fault
     context = run.context
     permitted = run.profile.disruption
+    anywhere = context.cluster.disposable and catalogue.is_built_in(fault)
     allowed = [context.app_namespace, NAMESPACE, *permitted.namespaces]
     advice = "add it to disruption.namespaces in the policy, or leave this fault out"
     outside = [
         Refusal(str(victim), f"disruption is not permitted in namespace {namespace}", advice)
         for namespace in fault.disruption.namespaces(victim)
-        if not context.cluster.disposable and not any(fnmatchcase(namespace, glob) for glob in allowed)
+        if not anywhere and not any(fnmatchcase(namespace, glob) for glob in allowed)
     ]
     if outside:
         return outside
