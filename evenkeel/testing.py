@@ -109,7 +109,7 @@ class Chaos:
 
         Args:
             fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
-            app: The application, as [KIND/]NAMESPACE/NAME.
+            app: The application, as [KIND/]NAMESPACE/NAME. Only that of `--app` gets the run's URL and traffic.
             target: One of the fault's targets. A zone outage hits the zone with most of the application's pods.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
             locustfile: The traffic during the fault, relative to the test's file.
@@ -139,7 +139,9 @@ class Chaos:
         }
         given = {name: value for name, value in arguments.items() if value is not None}
         settings = self._settings
-        if not (locustfile or settings.locustfile or settings.load_profile().traffic.locustfile):
+        if not _same_application(settings, replace(settings, **given)):
+            settings = self._for_another_application(has_locustfile=bool(locustfile))
+        if not (locustfile or _locustfile(settings)):
             # These options are for the tests that have a locustfile.
             settings = replace(settings, locust_host="", locust_users=0, locust_spawn_rate=0.0)
         settings = replace(settings, must_survive=True, **given)
@@ -149,6 +151,24 @@ class Chaos:
             pytest.fail(f"{headline}\n{result_text(result)}", pytrace=False)
         self._request.node.add_report_section("call", "evenkeel", result_text(result))
         return Outcome(result)
+
+    def _for_another_application(self, *, has_locustfile: bool) -> Settings:
+        """Return the run's settings without those that describe its `--app`. The test fails if that is unclear."""
+        __tracebackhide__ = True
+        from evenkeel.audit.options import OPTIONS
+        from evenkeel.audit.pytest_options import is_set, usable_flag
+
+        settings = self._settings
+        if settings.app != OPTIONS["app"].default or is_set(self._request.config, "app"):
+            settings = replace(settings, app_url="", app_header=[], app_ca="", app_expect="")
+            return replace(settings, locustfile="", locust_host="", policy_traffic=False)
+        if settings.app_url or (_locustfile(settings) and not has_locustfile):
+            pytest.fail(
+                f"the run's {'--app-url' if settings.app_url else 'locustfile'} may be for another application than "
+                f"this test's: say which with {usable_flag(self._request.config, 'app')}=NAMESPACE/NAME",
+                pytrace=False,
+            )
+        return settings
 
     def _run(self, fault: str, target: str, settings: Settings) -> Experiment:
         """Run the fault and record its result for the reports. A signal ends the session afterwards."""
@@ -167,6 +187,25 @@ class Chaos:
         return result
 
 
+def _locustfile(settings: Settings) -> str:
+    return settings.locustfile or (settings.load_profile().traffic.locustfile if settings.policy_traffic else "")
+
+
+def _same_application(run: Settings, test: Settings) -> bool:
+    """Return whether both target the same workload, and not through two different Services."""
+    from evenkeel.audit.options import OPTIONS
+    from evenkeel.chaos.application import resolve
+    from evenkeel.kube.rest import Rest
+
+    targets_caller = test.edges and test.app == OPTIONS["app"].default
+    named = {run.applications[0], test.named_edges[0].caller if targets_caller else test.applications[0]}
+    if len(named) == 1:
+        return True
+    rest = Rest.for_cluster(run.open_cluster())
+    first, second = (resolve(rest, app) for app in named)
+    return str(first) == str(second) and not (first.service and second.service)
+
+
 @pytest.fixture
 def chaos(request: pytest.FixtureRequest) -> Iterator[Chaos]:
     """Provide a `Chaos` for the selected cluster. The test is skipped without `--allow-disruption`."""
@@ -175,7 +214,7 @@ def chaos(request: pytest.FixtureRequest) -> Iterator[Chaos]:
     config = request.config
     if not config.getoption("evenkeel_allow_disruption", default=False):
         permission, context = usable_flag(config, "allow_disruption"), usable_flag(config, "context")
-        pytest.skip(f"it disrupts a cluster: permit that with {permission} {context} NAME")
+        pytest.skip(f"it disrupts a cluster: permit that with {permission} {context}=NAME")
     monkey = sys.modules.get("gevent.monkey")
     if monkey is not None and monkey.is_module_patched("threading"):
         pytest.fail(

@@ -6,59 +6,87 @@ An option under its full name, such as `--evenkeel-context`, says which cluster 
 from __future__ import annotations
 
 import re
+import sys
 from contextlib import suppress
 from pathlib import Path
 
 import pytest
 
-from evenkeel.audit.pytest_options import foreign_options, full_flag, is_given, short_flag
+from evenkeel.audit.options import OPTIONS
+from evenkeel.audit.pytest_options import foreign_options, full_flag, ini_defaults, is_given
 from evenkeel.base.confidentiality import redact
 from evenkeel.kube import clusters, kubeconfig
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
 _KUBE = "(kube|k8s)"
-_TARGET_FLAGS = {
+_TARGET_NAMES = {
     "kubeconfig": rf"{_KUBE}.*(config|conf|cfg)",
-    "context": rf"^--context$|{_KUBE}.*(context|ctx)",
-    "cluster": r"^--cluster$",
-    "namespace": rf"^--namespace$|{_KUBE}.*namespace$",
+    "context": rf"^context$|{_KUBE}.*(context|ctx)",
+    "cluster": r"^cluster$",
+    "namespace": rf"^namespace$|{_KUBE}.*namespace$",
 }
-"""Patterns for the flags with which others choose a cluster or a part of it, by Evenkeel's option for the same."""
-_LIMITS = ("app", "policy", "stop_after_outage", "stop_on_query", "stop_on_alert")
-_POSSIBLE_TARGET_FLAGS = {
-    "context": rf"((?<!--cov-)context|ctx|cluster)(.name|.id)?$|api.?server$|{_KUBE}.*(server|host|url|provider)$",
-    **{name: f"^{short_flag(name)}$" for name in _LIMITS},
+"""Patterns for the options with which others choose a cluster or a part of it, by Evenkeel's option for the same."""
+_POSSIBLE_CONTEXT = rf"((?<!cov_)context|ctx|cluster)(_?name|_?id)?$|api_?server$|{_KUBE}.*(server|host|url|provider)$"
+_UNUSED_DEFAULTS = {"--k8s-cluster-name"}  # pytest-kubernetes has it even if no test creates that cluster
+_SAFE_TO_IGNORE = {
+    *("allow_disruption", "accept_outage"),  # without consent, less is disrupted
+    *("manifests", "environment", "helm_values", "helm_set", "fetch", "allow_helmfile", "root", "snapshot", "if"),
+    *("owner", "run_dir", "since", "approved_by", "grafana_url", "timings", "check_images", "complete"),
 }
-"""The same for flags whose default says nothing, such as the name of a cluster that a plugin could create."""
+"""Every other option of Evenkeel's is taken to affect a fault or its verdict."""
+_CLIENT_MODULES = ("kubernetes.client.configuration", "kubernetes_asyncio.client.configuration")
 
 
 def check_options(config: pytest.Config) -> None:
-    """Raise `pytest.UsageError` if an option of the project or of a plugin names another target than Evenkeel's.
+    """Raise `pytest.UsageError` if an option of the project or of a plugin contradicts Evenkeel's for the same.
 
     A run that only reads is refused only for the cluster's options that were given, not for their defaults.
     """
-    disrupts = config.getoption("evenkeel_allow_disruption")
     for flag, value in foreign_options(config).items():
-        given = is_given(config, flag)
-        patterns = [
-            *(_TARGET_FLAGS.items() if given or disrupts else ()),
-            *(_POSSIBLE_TARGET_FLAGS.items() if given and disrupts else ()),
-        ]
-        name = next((name for name, pattern in patterns if re.search(pattern, flag, re.IGNORECASE)), None)
-        if name and value and not _is_explicit(config, name) and not _agrees(config, name, value):
-            raise pytest.UsageError(
-                f"the target is ambiguous: {flag} belongs to the project or to another plugin, so Evenkeel would "
-                f"ignore its {'value' if given else 'default'}. Give Evenkeel its own with {full_flag(name)}=VALUE"
-            )
+        if name := _counterpart(config, flag):
+            _check_option(config, name, flag, value, given=is_given(config, flag))
+    for key, default in ini_defaults(config).items():
+        if name := _counterpart(config, key):
+            value = config.getini(key)
+            _check_option(config, name, f"the ini option {key}", value, given=value != default)
+
+
+def _counterpart(config: pytest.Config, foreign: str) -> str | None:
+    """Return Evenkeel's option for what another's flag or ini option seems to select, if that matters in this run."""
+    spelling = foreign.lstrip("-").replace("-", "_").lower()
+    target = next((name for name, pattern in _TARGET_NAMES.items() if re.search(pattern, spelling)), None)
+    if target or not config.getoption("evenkeel_allow_disruption"):
+        return target
+    if re.search(_POSSIBLE_CONTEXT, spelling):
+        return "context"
+    return spelling if spelling in OPTIONS.keys() - _SAFE_TO_IGNORE else None
+
+
+def _check_option(config: pytest.Config, name: str, foreign: str, value: object, *, given: bool) -> None:
+    is_target = name in _TARGET_NAMES
+    default_counts = is_target and config.getoption("evenkeel_allow_disruption") and foreign not in _UNUSED_DEFAULTS
+    if not (value and (given or default_counts)) or _is_explicit(config, name):
+        return
+    if isinstance(value, int) and isinstance(OPTIONS[name].default, str):
+        return  # a switch or a count, such as --keep-cluster, names nothing
+    if not all(_agrees(config, name, each) for each in (value if isinstance(value, list) else [value])):
+        ours = full_flag(name) + ("" if OPTIONS[name].default is False else "=VALUE")
+        raise pytest.UsageError(
+            f"{'the target' if is_target else 'an option'} is ambiguous: {foreign} belongs to the project or to "
+            f"another plugin, so Evenkeel would ignore its {'value' if given else 'default'}. "
+            f"Give Evenkeel its own with {ours}"
+        )
 
 
 def _is_explicit(config: pytest.Config, name: str) -> bool:
     """Return whether an option under its full name decides what the option `name` selects."""
-    if is_given(config, full_flag(name)):
+    # An empty value, as from an unset variable, names no cluster.
+    names_nothing = name in ("kubeconfig", "context") and not config.getoption(f"evenkeel_{name}")
+    if is_given(config, full_flag(name)) and not names_nothing:
         return True
     if name in ("kubeconfig", "context") and is_given(config, full_flag("cluster")):
         return _has_own_kubeconfig(config)
-    return name == "cluster" and is_given(config, full_flag("context"))
+    return name == "cluster" and _is_explicit(config, "context")
 
 
 def _has_own_kubeconfig(config: pytest.Config) -> bool:
@@ -89,7 +117,8 @@ class ClusterChoice:
         self._current_identity = _identity(clusters.BY_KUBECONFIG)
         self._cluster = clusters.open_cluster(provider, self._named_file, self._named_context)
         context, server, _ = kubeconfig.entries(self._cluster.kubeconfig, self._cluster.context)
-        address = redact.address(str(server["server"]))
+        self._server = str(server["server"]).rstrip("/")
+        address = redact.address(self._server)
         self.description = f"kubeconfig {self._cluster.kubeconfig}, context {context}, server {address}"
 
     def check_unchanged(self, connected: Cluster) -> None:
@@ -108,8 +137,25 @@ class ClusterChoice:
             raise pytest.UsageError(
                 f"the target is ambiguous: the run began with {self.description}, but $KUBECONFIG, the file or its "
                 "current context has changed since. Name a file that does not change, and its context, with "
-                f"{full_flag('kubeconfig')} and {full_flag('context')}"
+                f"{full_flag('kubeconfig')}=FILE and {full_flag('context')}=NAME"
             )
+
+    def check_clients(self) -> None:
+        """Raise `pytest.UsageError` if the project has configured its Kubernetes client for another server."""
+        others = _default_servers() - {self._server}
+        if others and not _is_explicit(self._config, "context"):
+            raise pytest.UsageError(
+                f"the target is ambiguous: the run began with {self.description}, but the project's Kubernetes client "
+                f"uses {redact.address(min(others))}. Name Evenkeel's cluster with "
+                f"{full_flag('kubeconfig')}=FILE and {full_flag('context')}=NAME"
+            )
+
+
+def _default_servers() -> set[str]:
+    """Return the servers that calls such as `load_kube_config` have set in this process."""
+    modules = filter(None, map(sys.modules.get, _CLIENT_MODULES))
+    defaults = filter(None, (module.Configuration._default for module in modules))
+    return {default.host.rstrip("/") for default in defaults} - {"http://localhost"}  # that of an unconfigured client
 
 
 def _identity(provider: str, location: Path | None = None, context: str | None = None) -> str | None:

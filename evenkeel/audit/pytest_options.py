@@ -81,6 +81,11 @@ def foreign_options(config: pytest.Config) -> dict[str, object]:
     return {flag: getattr(config.option, dest, None) for flag, dest in _foreign_destinations(config._parser).items()}
 
 
+def ini_defaults(config: pytest.Config) -> dict[str, object]:
+    """Return the defaults of all options of pytest's configuration file, by name."""
+    return {name: default for name, (_, _, default) in config._parser._inidict.items()}
+
+
 def is_given(config: pytest.Config, flag: str) -> bool:
     """Return whether exactly this flag is on the command line, in `addopts` or in $PYTEST_ADDOPTS."""
     return flag in config.getoption("evenkeel_given", default=())
@@ -89,6 +94,11 @@ def is_given(config: pytest.Config, flag: str) -> bool:
 def usable_flag(config: pytest.Config, name: str) -> str:
     """Return the shortest flag that means Evenkeel's option `name` in this project."""
     return full_flag(name) if short_flag(name) in foreign_options(config) else short_flag(name)
+
+
+def is_set(config: pytest.Config, name: str) -> bool:
+    """Return whether Evenkeel's option `name` was given, under either of its names."""
+    return is_given(config, full_flag(name)) or is_given(config, usable_flag(config, name))
 
 
 def check_short_flags(config: pytest.Config) -> None:

@@ -73,7 +73,7 @@ class AuditSession:
         except (InputError, ClusterError, OSError, ValueError) as error:
             raise pytest.UsageError(one_line(str(error))) from error
         if self.choice is None and self.option("allow_disruption"):
-            raise pytest.UsageError("--allow-disruption needs a cluster: --cluster=lab or --kubeconfig FILE")
+            raise pytest.UsageError("--allow-disruption needs a cluster: --cluster=lab or --kubeconfig=FILE")
 
     def check_target(self) -> None:
         """Raise `pytest.UsageError` if a conftest file, a fixture or a test has made the target ambiguous."""
@@ -81,6 +81,7 @@ class AuditSession:
         if self.choice is not None and self.input.cluster is not None and self.option("allow_disruption"):
             cluster_choice.check_options(self.config)
             self.choice.check_unchanged(self.input.cluster)
+            self.choice.check_clients()
 
     def open(self) -> None:
         """Validate the options, load the files that they name, and connect to the cluster.

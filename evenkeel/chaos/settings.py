@@ -67,6 +67,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     locust_host: str = ""  # EVENKEEL_LOCUST_HOST: it may hold a password
     locust_users: int = 0  # EVENKEEL_LOCUST_USERS
     locust_spawn_rate: float = 0.0  # EVENKEEL_LOCUST_SPAWN_RATE: users a second
+    policy_traffic: bool = True  # the policy's locustfile and host apply; not in a test of another application
     must_survive: bool = False  # a test asserts it, so the applications have a limit in every tier and fault
     max_outage_s: float | None = None  # a test's limit for the applications' probes and Locust; None: the policy's
 
@@ -160,7 +161,7 @@ def _load_profile(requested: str, policy: Path | None, provider: str, kubeconfig
 
 def option_names() -> set[str]:
     """Return the names of the options that `from_options` accepts."""
-    derived = {*_FIELDS_BY_OPTION.values(), "context_named_by_user", "must_survive", "max_outage_s"}
+    derived = {*_FIELDS_BY_OPTION.values(), "context_named_by_user", "policy_traffic", "must_survive", "max_outage_s"}
     return set(Settings.__struct_fields__) - derived | set(_FIELDS_BY_OPTION)
 
 

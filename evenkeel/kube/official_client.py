@@ -54,6 +54,7 @@ def use_cluster(cluster: ClusterAccess) -> Iterator[None]:
     """
     from unittest.mock import patch
 
+    from kubernetes.client.configuration import Configuration
     from kubernetes.client.rest import RESTClientObject
     from kubernetes.config import kube_config
 
@@ -77,6 +78,7 @@ def use_cluster(cluster: ClusterAccess) -> Iterator[None]:
         patch.dict(_clients_by_host, {client.host: client}),
         patch.object(kube_config, "KUBE_CONFIG_DEFAULT_LOCATION", anonymous_kubeconfig),
         patch.object(RESTClientObject, "__init__", initialise),
+        patch.object(Configuration, "_default", None),  # what is loaded in the block must not outlive it
     ):
         yield
 

@@ -2,20 +2,25 @@
 
 from __future__ import annotations
 
+import json
 import math
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from msgspec.structs import replace
 
 from evenkeel.chaos import runner
+from evenkeel.chaos.clients import user_probes
 from evenkeel.chaos.procedure import preparation
 from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.traffic import locustfile
 from evenkeel.kube.kinds import ALL_KINDS
+from evenkeel.kube.rest import Rest
 from evenkeel.testing import Chaos
-from tests.chaos.fake_api import FakeApi
+from tests.chaos.fake_api import WEB, FakeApi
 from tests.chaos.fake_kubelet import SERVICES, create_service
 
 pytestmark = pytest.mark.integration(waits=True)
@@ -91,3 +96,59 @@ def test_a_tier_that_names_a_service_applies_to_locust(
     run = preparation.open_run(experiment, settings, fault)
     preparation.check(run)
     assert run.limits.of_traffic(run.context.applications[0], None).seconds == 2
+
+
+def test_the_url_and_the_traffic_of_the_run_do_not_measure_another_application(
+    api: FakeApi, with_policy: WithPolicy, request: pytest.FixtureRequest
+) -> None:
+    settings = with_policy("traffic: {locustfile: front.py}")
+    settings = replace(settings, app="shop/front", app_header=["A: b"], locustfile="front.py", locust_users=2)
+    with pytest.raises(pytest.fail.Exception):
+        Chaos(settings, request).assert_survives("pod-kill", app="reference/web", max_outage_s=30)
+    result = take_result(request)
+    assert (result["verdict"], result["unprobed"]) == ("unknown", ["Deployment reference/web"])
+
+
+@pytest.mark.parametrize(
+    ("app", "inherits"), [("deployment/reference/web", True), ("reference/web,shop/cart", True), ("shop/cart", False)]
+)
+def test_only_the_application_of_the_run_inherits_its_addresses_however_it_is_named(
+    api: FakeApi,
+    with_policy: WithPolicy,
+    request: pytest.FixtureRequest,
+    monkeypatch: pytest.MonkeyPatch,
+    app: str,
+    inherits: bool,
+) -> None:
+    create_service(api, "storefront")
+    settings = with_policy(f"traffic: {{locustfile: front.py, host: '{api.url}'}}")
+    settings = replace(settings, app="service/reference/storefront", app_expect="ok", locust_host=api.url)
+    monkeypatch.setattr(runner, "run", run := Mock(side_effect=InterruptedError))
+    with pytest.raises(InterruptedError):
+        Chaos(settings, request).assert_survives("pod-kill", app=app, locustfile="own.py")
+    used = run.call_args.args[1]
+    traffic = locustfile.configured(used, used.load_profile())
+    assert traffic is not None
+    assert {bool(value) for value in (used.app_url, used.app_expect, traffic.host)} == {inherits}
+
+
+@pytest.mark.parametrize("options", [{}, {"app_url": "", "locustfile": "front.py"}], ids=["url", "locustfile"])
+@pytest.mark.parametrize("arguments", [{"app": "shop/cart"}, {"edges": ["shop/cart=shop/db"]}], ids=["app", "edges"])
+def test_a_url_or_locustfile_of_no_named_application_is_neither_counted_nor_dropped(
+    api: FakeApi, settings: Settings, request: pytest.FixtureRequest, options: dict[str, str], arguments: dict[str, Any]
+) -> None:
+    with pytest.raises(pytest.fail.Exception, match="app=NAMESPACE/NAME"):
+        Chaos(replace(settings, **options), request).assert_survives("dependency-block", **arguments)
+    assert api.changed == []
+
+
+def test_the_url_of_the_lab_measures_only_its_reference_application(
+    api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    web = json.loads(Rest.for_cluster(settings.open_cluster()).request("GET", WEB))
+    api.objects[WEB.replace("/web", "/cart")] = web
+    monkeypatch.setattr("evenkeel.chaos.procedure.measuring.application_url", lambda _: api.url)
+    experiment, fault = runner.find_experiment("pod-kill")
+    run = preparation.open_run(experiment, replace(settings, app="reference/cart", app_url=""), fault)
+    probes = user_probes.from_options(run.context, run.settings)
+    assert {probe.application for probe in probes} == {"Deployment reference/web"}

@@ -40,6 +40,7 @@ def run(
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("KUBECONFIG", str(api.kubeconfig(tmp_path).rename(tmp_path / "a")))
     other.kubeconfig(tmp_path).rename("b")
+    monkeypatch.setattr("kubernetes.client.Configuration._default", None)
     Path("e2e").mkdir()
     Path("conftest.py").write_text('pytest_plugins = ["evenkeel.testing"]\n')
 
@@ -173,3 +174,59 @@ def test_the_fault_hits_the_cluster_in_the_header_and_is_a_step_in_allure(
 def test_nothing_connects_unless_a_fault_will_run(run: Run, api: FakeApi, arguments: str) -> None:
     Path("test_unit.py").write_text("def test_unit(): ...")
     assert (run(arguments)[0], api.requests) == (pytest.ExitCode.OK, set())
+
+
+@pytest.mark.parametrize(
+    ("option", "arguments", "expected"),
+    [
+        ("'--kubeconfig'", "--kubeconfig=b --evenkeel-kubeconfig=", 4),
+        ("'--cluster'", "--cluster=b --kubeconfig=a --evenkeel-context=", 4),
+        ("'--namespace'", "--namespace=b --evenkeel-namespace=", 0),
+        ("'--cluster-context', default='staging'", "", 4),
+        ("'--cluster-name', default='staging'", "", 4),
+        ("'--cluster-context', default='fake'", "", 0),
+        ("'--diff-context', default=3", "", 0),
+        ("'--keep-cluster', action='store_true'", "--keep-cluster", 0),
+        ("'--strict-verdicts', action='store_true'", "--strict-verdicts", 4),
+        ("'--prometheus-url'", "--prometheus-url=b", 4),
+        ("'--prometheus-url'", "--prometheus-url=b --evenkeel-prometheus-url=", 0),
+        ("'--prometheus-url', default='b'", "", 0),
+        ("'--profile'", "--profile=b", 4),
+        ("'--locust-users', type=int", "--locust-users=3", 4),
+        ("'--environment'", "--environment=b", 0),
+    ],
+)
+def test_a_projects_option_is_refused_only_if_it_could_change_a_fault(
+    run: Run, option: str, arguments: str, expected: int
+) -> None:
+    add_option(option)
+    code, output = run(f"{ALLOW} {arguments}", body="pass")
+    assert (code, "is ambiguous" in output) == (expected, bool(expected))
+
+
+@pytest.mark.parametrize(
+    ("key", "kind", "value", "expected"),
+    [("kubeconfig", "string", "b", 4), ("kubeconfig", "paths", "a", 0), ("prometheus_url", "string", "b", 4)],
+)
+def test_an_ini_option_counts_like_a_flag(run: Run, key: str, kind: str, value: str, expected: int) -> None:
+    Path("e2e/conftest.py").write_text(f"def pytest_addoption(parser):\n    parser.addini({key!r}, '', {kind!r})\n")
+    Path("pytest.ini").write_text(f"[pytest]\n{key} = {value}")
+    code, output = run(ALLOW, body="pass")
+    assert (code, "is ambiguous" in output) == (expected, bool(expected))
+
+
+@pytest.mark.parametrize(
+    ("file", "named", "refused"), [("b", "", True), ("a", "", False), ("b", "--evenkeel-context=fake", False)]
+)
+def test_the_projects_client_must_agree_or_be_overruled(run: Run, file: str, named: str, refused: bool) -> None:
+    body = f"import kubernetes; kubernetes.config.load_kube_config({file!r}); chaos.assert_survives('zone-outage')"
+    _, output = run(f"{ALLOW} {named} --tb=line", body=body)
+    assert ("is ambiguous" in output, "could not be tested" in output) == (refused, not refused)
+
+
+def test_the_options_that_a_skip_suggests_work_with_a_conftest_in_testpaths(run: Run) -> None:
+    Path("conftest.py").rename("e2e/conftest.py")
+    Path("pytest.ini").write_text("[pytest]\ntestpaths = e2e")
+    suggested = run("")[1].partition("permit that with ")[2].splitlines()[0]
+    code, output = run(suggested.replace("NAME", "fake"), body="pass")
+    assert (code, "1 passed" in output) == (pytest.ExitCode.OK, True)

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import dataclasses
+import subprocess
 import sys
+from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
@@ -16,6 +18,13 @@ from evenkeel.cli.main import main
 from tests.chaos.fake_api import FakeApi
 
 pytestmark = pytest.mark.integration(waits=True)
+
+WITH_DEFECT = """
+import pkgutil, sys
+from evenkeel.chaos import runner
+type(runner.find_experiment("pod-kill")[1]).select = lambda *_: 1 / 0
+sys.exit(pkgutil.resolve_name(sys.argv.pop(1))())
+"""
 
 
 @pytest.mark.parametrize("error", [AttributeError, KeyError, ValueError])
@@ -41,3 +50,18 @@ def test_a_crash_during_a_fault_is_raised_after_the_rollback(
         runner.run("node-drain", settings)
     assert any(change.endswith("/eviction") for change in api.changed)
     assert api.cordoned() == []
+
+
+@pytest.mark.parametrize(
+    "command", ["evenkeel.cli.main:main run", "pytest:main --evenkeel --disable-plugin-autoload -pevenkeel.plugin"]
+)
+def test_a_crash_in_a_fault_ends_the_suite_with_its_own_exit_code(
+    settings: Settings, tmp_path: Path, command: str
+) -> None:
+    cluster = [f"--kubeconfig={settings.kubeconfig}", "--context=fake", "--profile=lab", "--allow-disruption"]
+    arguments = [*command.split(), *cluster, f"--app-url={settings.app_url}", "--controls=REC-01", "--run-dir=out"]
+    result = subprocess.run(
+        [sys.executable, "-c", WITH_DEFECT, *arguments], cwd=tmp_path, capture_output=True, text=True, check=False
+    )
+    output = result.stdout + result.stderr
+    assert (result.returncode, "ZeroDivisionError" in output) == (EXIT_INTERNAL_ERROR, True), output

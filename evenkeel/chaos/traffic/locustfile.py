@@ -48,7 +48,8 @@ def configured(settings: Settings, profile: Profile) -> Traffic | None:
         "spawn_rate": settings.locust_spawn_rate,
     }
     given = {name: value for name, value in options.items() if value}
-    traffic = replace(profile.traffic, **given)
+    defaults = profile.traffic if settings.policy_traffic else replace(profile.traffic, locustfile="", host="")
+    traffic = replace(defaults, **given)
     if not traffic.locustfile:
         if given:
             raise ValueError(f"the traffic has a setting for {', '.join(given)}, but no locustfile: give --locustfile")
