@@ -2,13 +2,14 @@
 
 Every activity passes the same checks, wherever it is in the file. Evenkeel knows what some actions of
 chaostoolkit-kubernetes change, and reverts that even if the file's own rollbacks fail. Other activities need consent.
-Any change to the pods or the cordoned nodes counts as proof of the fault.
+The proof of the fault is a change to something that the method can hit, read before the file's rollbacks run.
 """
 
 from __future__ import annotations
 
 import secrets
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -16,13 +17,14 @@ import msgspec
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs import bounded_yaml
-from evenkeel.chaos import custom_activities, custom_execution
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos import custom_activities, custom_evidence, custom_execution
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.custom_footprint import SCALE_ACTIONS, footprints
+from evenkeel.chaos.custom_footprint import CORDON_ACTIONS, SCALE_ACTIONS, footprints, is_bounded
 from evenkeel.chaos.experiment import Experiment, calls_builtin_fault, from_document, user_sections
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback
 from evenkeel.chaos.faults.nodes.eviction import cordon
 from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
@@ -35,13 +37,11 @@ from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.cluster import Node
-from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError, resource_path
 
-CORDON_ACTIONS = frozenset({"cordon_node", "drain_nodes"})
-SELF_HEALING_ACTIONS = frozenset({"terminate_pods", "rollout_deployment", "uncordon_node"})
-"""The actions of chaostoolkit-kubernetes that need no rollback, because controllers replace the pods."""
+PROOF_TIMEOUT_S = 3.0
+"""How long a file's rollbacks wait for controllers to act on the method. It is short, because it prolongs the fault."""
 
 
 class NotAnExperimentError(ValueError):
@@ -109,6 +109,11 @@ class Custom(Fault):
         self._connection = custom_activities.connection(document)
         self._connection += [setting for activity in activities for setting in activity.connection]
         self._failures: list[str] | None = None  # None until Chaos Toolkit has finished
+        self._method = [activity for activity in self._changes if activity.section == "method"]
+        self._before: Evidence = {}
+        self._after: Evidence | None = None  # set if later readings could show the effect of the rollbacks
+        if document.get("rollbacks"):
+            self.timing = Timing(verify_timeout_s=PROOF_TIMEOUT_S)
         self.disruption = Disruption(footprints=self._footprints, namespaces=lambda _: sorted(self._namespaces))
         self.checks = (AfterRollback(self._check_failures),)
         if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # those may hit anything
@@ -116,8 +121,7 @@ class Custom(Fault):
 
     def irreversible_actions(self) -> list[str]:
         """Return the names of the activities that only the experiment's own rollbacks can revert."""
-        recognized = CORDON_ACTIONS | SCALE_ACTIONS.keys() | SELF_HEALING_ACTIONS
-        return list(dict.fromkeys(each.name for each in self._changes if each.function not in recognized))
+        return list(dict.fromkeys(each.name for each in self._changes if not is_bounded(each)))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the experiment as its own victim. Raises `ClusterError` if it was written for another cluster."""
@@ -126,9 +130,14 @@ class Custom(Fault):
         for setting, value in self._connection:
             if value not in (own.get(setting), f"${setting}", f"${{{setting}}}"):
                 raise ClusterError(
-                    f"refused: {self._path.name} selects its own cluster, by {setting} or the same option of kubectl, "
+                    f"refused: {self._path.name} selects its own cluster, by {setting} or the equivalent option, "
                     f"but this run is for context {name}; remove that setting from the file"
                 )
+        # A secret may name the application's namespace. Any other keeps its placeholder, which a refusal can show.
+        self._namespaces = {
+            context.app_namespace if custom_activities.reveal(self._document, each) == context.app_namespace else each
+            for each in self._namespaces
+        }
         called = ", ".join(dict.fromkeys(each.function or each.name for each in self._changes))
         return Victim(kind="Experiment", name=str(self._document["title"]), reason=called or "no actions")
 
@@ -141,34 +150,48 @@ class Custom(Fault):
         for activity in self._changes:
             if kind := SCALE_ACTIONS.get(activity.function):
                 workload = ScaledWorkload(kind, str(activity.arguments["ns"]), str(activity.arguments.get("name")))
+                if custom_activities.variable_names([workload.namespace, workload.name]):
+                    continue
                 replicas = context.rest.get(workload.path, Deployment).spec.replicas  # a Scale has it in the same place
                 scaled.append(msgspec.structs.replace(workload, replicas=replicas or 0))
             elif activity.function in CORDON_ACTIONS:
                 closed = _cordoned(context)
         before = {"scaled": msgspec.to_builtins(scaled), "closed": closed}
         steps = ["uncordon the nodes and scale the workloads back"] if scaled or closed is not None else []
-        if self._document.get("rollbacks"):
-            text = ", then ".join([f"run the rollbacks of {self._path.name}", *steps])
+        own = [f"end the programs of {self._path.name}"] if self.irreversible_actions() else []
+        own += [f"run the rollbacks of {self._path.name}"] if self._document.get("rollbacks") else []
+        if own:
+            text = ", then ".join([*own, *steps])
             return rollback(roll_back_file, text, context.cluster, {"pending": str(self._pending_path), **before})
         return rollback(restore, steps[0], context.cluster, before) if steps else None
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Return the cordoned nodes, and the pods in each namespace that the file names, or else the application's."""
-        observed = {"cordoned nodes": ", ".join(_cordoned(context)) or "none"}
-        fallback = [context.app_namespace] if self.irreversible_actions() else []
-        for namespace in sorted(self._namespaces or fallback):
-            pods = context.rest.items(resource_path("pods", namespace), Pod)
-            names = sorted(f"{pod.name} {pod.metadata.uid[:8]}" for pod in pods)
-            observed[f"pods in {namespace}"] = ", ".join(names) or "none"
-        return observed
+        """Return the state of what the method can hit; after the file's rollbacks, as it was just before them."""
+        if self._after is not None:
+            return self._after
+        evidence = custom_evidence.read(context, self._method, self._before)
+        if self._failures is None:
+            self._before = evidence
+        return evidence
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the evidence has changed."""
-        return bool(before) and dict(before) != dict(after)
+        """Return whether something that the method can hit is gone or has changed."""
+        return custom_evidence.shows_change(before, after)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """Run the whole experiment and always its rollbacks. Raises `Interrupted` if a signal ended it."""
-        self._failures = custom_execution.run(self._document, self._path, context.cluster, self._pending_path)
+        """Run the whole experiment with its rollbacks. Raises `Interrupted` if a signal ended it."""
+        if self._document.get("rollbacks"):
+            self._after = self._before  # no proof, unless it is read in time
+        self._failures = custom_execution.run(
+            self._document, self._path, context.cluster, self._pending_path, lambda: self._await_proof(context)
+        )
+
+    def _await_proof(self, context: ExperimentContext) -> None:
+        for _ in attempts(PROOF_TIMEOUT_S, every_s=0.2):
+            with suppress(ClusterError):  # any request can fail in a disrupted cluster
+                self._after = custom_evidence.read(context, self._method, self._before)
+                if custom_evidence.shows_change(self._before, self._after):
+                    return
 
     def _check_failures(self, context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
         """Check that the experiment's steady-state hypothesis held, and that its method and rollbacks succeeded."""
@@ -185,7 +208,7 @@ def _cordoned(context: ExperimentContext) -> list[str]:
 def roll_back_file(
     cluster: Cluster, pending: str, scaled: Sequence[Mapping[str, Any]], closed: Sequence[str] | None
 ) -> None:
-    """Run those of a file's own rollbacks that have not succeeded yet, and then `restore`, even if they fail."""
+    """End a file's programs, run its rollbacks that have not succeeded yet, and then `restore`, even if they fail."""
     try:
         custom_execution.finish_rollbacks(cluster, Path(pending))
     finally:

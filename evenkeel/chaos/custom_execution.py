@@ -13,7 +13,7 @@ import subprocess
 import sys
 import tempfile
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from copy import deepcopy
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -22,15 +22,17 @@ import msgspec
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs import bounded_yaml
-from evenkeel.chaos.custom_activities import Document, dereference, is_probe, variable_names
+from evenkeel.chaos.custom_activities import Activity, Document, activities, dereference, is_probe, variable_names
 from evenkeel.chaos.interrupt import Interrupted
-from evenkeel.chaos.safety.process import terminate_group
+from evenkeel.chaos.safety.process import kill_marked, terminate_group
 from evenkeel.chaos.safety.rollback import RollbackError
 from evenkeel.chaos.safety.state import refuse_foreign
 from evenkeel.kube import official_client
 from evenkeel.kube.access import ClusterAccess, ClusterError
 
 ROLLBACKS_TIMEOUT_S = 300.0
+MARKER_VARIABLE = "EVENKEEL_EXPERIMENT_ID"
+"""The environment variable that marks the programs which an experiment starts before its rollbacks."""
 
 
 class _Pending(msgspec.Struct, kw_only=True):
@@ -50,13 +52,20 @@ class _Access(NamedTuple):
     context: str | None
 
 
-def run(document: Document, source: Path, cluster: ClusterAccess, pending_path: Path) -> list[str]:
-    """Run the experiment that was read from `source`, and always its rollbacks. Return what failed in it.
+def run(
+    document: Document,
+    source: Path,
+    cluster: ClusterAccess,
+    pending_path: Path,
+    before_rollbacks: Callable[[], None] = lambda: None,
+) -> list[str]:
+    """Run the experiment that was read from `source`, and return what failed in it.
 
-    `pending_path` exists for as long as there are rollbacks for `finish_rollbacks`.
+    The rollbacks run if the method, or anything else that can change something, has started. `pending_path` must be
+    unique, and exists for as long as there are rollbacks for `finish_rollbacks`.
 
     Raises:
-        ClusterError: The experiment is invalid, or its code raised an exception outside an activity.
+        ClusterError: The experiment is invalid, its method did not start, or its code raised outside an activity.
         Interrupted: A signal or a control ended it.
     """
     pending = _Pending(
@@ -67,11 +76,23 @@ def run(document: Document, source: Path, cluster: ClusterAccess, pending_path: 
         program_path=os.environ.get("PATH", os.defpath),
         module_path=list(map(str, sys.path)),
     )
-    return _execute(document, cluster, _Tracker(pending, pending_path), validate=True)
+    changes = [activity for activity in activities(document) if not activity.read_only]
+    tracker = _ExperimentTracker(pending, pending_path, changes, before_rollbacks)
+    failures = _execute(document, cluster, tracker, validate=True)
+    if not tracker.method_started:
+        raise ClusterError(f"the method of {source.name} was not run: {'; '.join(failures)}")
+    return failures
 
 
 def finish_rollbacks(cluster: ClusterAccess, pending_path: Path) -> None:
-    """Run the rollbacks that `run` has left in `pending_path`, if any. Raises `RollbackError` unless all succeed."""
+    """End the programs that `run` has left, and run pending rollbacks. Raises `RollbackError` unless all succeed."""
+    ended = kill_marked(MARKER_VARIABLE, str(pending_path))
+    _run_pending(cluster, pending_path)
+    if not ended:
+        raise RollbackError(f"programs of the file still run; end those with {MARKER_VARIABLE}={pending_path}")
+
+
+def _run_pending(cluster: ClusterAccess, pending_path: Path) -> None:
     if not pending_path.exists():
         return
     with subprocess.Popen(
@@ -105,6 +126,10 @@ class _Tracker:
         self._path = path
         self._secrets: Document = {}
         self._lock = threading.RLock()  # background activities run in threads
+
+    def begin(self) -> None:
+        """Prepare for the first activity. Unlike an event, this may raise an exception."""
+        self.save()
 
     def running(
         self, experiment: Document, journal: Document, configuration: Document, secrets: Document, *_: object
@@ -145,6 +170,53 @@ class _Tracker:
         return redact.message(message)
 
 
+class _ExperimentTracker(_Tracker):
+    """Also decides whether the rollbacks are due, and separates them from the method."""
+
+    def __init__(
+        self, pending: _Pending, path: Path, changes: Sequence[Activity], before_rollbacks: Callable[[], None]
+    ) -> None:
+        super().__init__(pending, path)
+        self.method_started = False
+        self._due = any(each.section in ("configuration", "controls") for each in changes)  # they run without an event
+        self._changing_probes = {each.name for each in changes if each.section == "hypothesis"}
+        self._before_rollbacks = before_rollbacks
+        self._journal: dict[str, Any] = {}
+
+    def begin(self) -> None:
+        # Not earlier, because `use_cluster` may start a process of Evenkeel's own. It also restores the environment.
+        os.environ[MARKER_VARIABLE] = str(self._path)
+        super().begin()
+
+    def started(self, experiment: Document, journal: dict[str, Any]) -> None:
+        self._journal = journal
+
+    def start_activity(self, activity: Document) -> None:
+        self._due |= str(activity.get("name")) in self._changing_probes
+        super().start_activity(activity)
+
+    def start_method(self, experiment: Document) -> None:
+        self._due = self.method_started = True
+
+    def start_rollbacks(self, experiment: dict[str, Any]) -> None:
+        os.environ.pop(MARKER_VARIABLE, None)  # what a rollback starts is meant to stay
+        if not self._due:
+            experiment["rollbacks"] = []
+        interrupted = self._journal["status"] == "interrupted"
+        try:
+            # After a method that succeeded, a rollback may use or stop a program that the method has left for it.
+            if interrupted or any(map(_failure, self._journal["run"])):
+                kill_marked(MARKER_VARIABLE, str(self._path))
+            if experiment["rollbacks"] and self.method_started and not interrupted:
+                self._before_rollbacks()
+        except (KeyboardInterrupt, SystemExit, Interrupted):  # Chaos Toolkit expects no signal in a handler
+            self._journal["status"] = "interrupted"
+
+    def save(self) -> None:
+        if self._due:
+            super().save()
+
+
 def _execute(document: Document, cluster: ClusterAccess, tracker: _Tracker, *, validate: bool) -> list[str]:
     from chaoslib.experiment import ensure_experiment_is_valid, run_experiment
 
@@ -154,7 +226,7 @@ def _execute(document: Document, cluster: ClusterAccess, tracker: _Tracker, *, v
         try:
             if validate:
                 ensure_experiment_is_valid(experiment)
-            tracker.save()
+            tracker.begin()
             settings = {"runtime": {"rollbacks": {"strategy": "always"}}}
             journal = run_experiment(experiment, settings=settings, event_handlers=[tracker])
         except (Exception, SystemExit) as error:  # of the user's code, so it is no defect in Evenkeel

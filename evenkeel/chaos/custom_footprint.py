@@ -22,8 +22,17 @@ SCALE_ACTIONS = {
     "scale_statefulset": "statefulsets",
     "scale_microservice": "deployments",
 }
+CORDON_ACTIONS = frozenset({"cordon_node", "drain_nodes"})
+SELF_HEALING_ACTIONS = frozenset({"terminate_pods", "rollout_deployment", "uncordon_node"})
+"""The actions of chaostoolkit-kubernetes that need no rollback, because controllers replace the pods."""
 
 Arguments = Mapping[str, Any]
+
+
+def is_bounded(activity: Activity) -> bool:
+    """Return whether Evenkeel knows the action, and all its arguments before the run."""
+    known = CORDON_ACTIONS | SCALE_ACTIONS.keys() | SELF_HEALING_ACTIONS
+    return activity.function in known and not variable_names(activity.arguments)
 
 
 def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
@@ -35,23 +44,40 @@ def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
         ClusterError: The effect of an activity is not known, or the cluster could not be read.
     """
     parts = []
+    cordoned: set[str] = set()
     for activity in activities:
-        try:
-            part = _footprint(rest, activity.function, activity.arguments)
-        except (KeyError, TypeError, ValueError, OverflowError, re.error) as error:
-            raise ClusterError(f"can't tell which pods {activity.name!r} affects: {error}") from error
-        if part.max_pods > 0:
+        if (part := footprint(rest, activity)).max_pods > 0:
             parts.append(part)
-    if not parts:
-        return []
+        if activity.function == "cordon_node":
+            cordoned.update(node.name for node in selected_nodes(rest, activity.arguments))
     namespaces = {part.namespace for part in parts}
     combined = Footprint(
         nodes={node for part in parts for node in part.nodes},
         uids={uid for part in parts for uid in part.uids},
         namespace=namespaces.pop() if len(namespaces) == 1 else "",
         max_pods=sum(part.max_pods for part in parts),
+        max_nodes=sum(min(part.max_nodes, len(part.nodes)) for part in parts),
     )
-    return [combined]
+    if cordoned:
+        nodes = rest.items("/api/v1/nodes", Node)
+        workers = [node for node in nodes if not node.control_plane] or nodes
+        if combined.covers_nodes({node.name for node in workers} - cordoned):
+            raise ClusterError("the file cordons every worker node, so no pod of the cluster could be replaced")
+    return [combined] if parts else []
+
+
+def footprint(rest: Rest, activity: Activity) -> Footprint:
+    """Return the footprint of one activity. Raises `ClusterError` like `footprints`."""
+    try:
+        return _footprint(rest, activity.function, activity.arguments)
+    except (KeyError, TypeError, ValueError, OverflowError, re.error) as error:
+        raise ClusterError(f"can't tell which pods {activity.name!r} affects: {error}") from error
+
+
+def selected_nodes(rest: Rest, arguments: Arguments) -> list[Node]:
+    """Return the nodes that a cordon or a drain can pick. Raises `RestError` if they can't be listed."""
+    nodes = rest.items("/api/v1/nodes", Node, {"labelSelector": arguments.get("label_selector") or ""})
+    return [node for node in nodes if arguments.get("name") in (None, "", node.name)]
 
 
 def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
@@ -62,8 +88,8 @@ def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
     if action == "terminate_pods":
         return _terminated(rest, arguments)
     if action == "drain_nodes":
-        nodes = rest.items("/api/v1/nodes", Node, {"labelSelector": arguments.get("label_selector") or ""})
-        return Footprint(nodes=[node.name for node in nodes if arguments.get("name") in (None, "", node.name)])
+        count = math.inf if arguments["count"] is None else max(int(arguments["count"]), 0)
+        return Footprint(nodes=[node.name for node in selected_nodes(rest, arguments)], max_nodes=count)
     if action in SCALE_ACTIONS or action == "rollout_deployment":
         return _resized(rest, action, arguments)
     raise ValueError("Evenkeel does not know what it does")

@@ -74,7 +74,7 @@ def test_only_the_selected_pods_count(rest: Rest) -> None:
 
 
 def test_actions_add_up_and_none_makes_up_for_another(rest: Rest) -> None:
-    nodes = [python(f"chaosk8s.node.actions.{name}") for name in ("cordon_node", "uncordon_node")]
+    nodes = [python(f"chaosk8s.node.actions.{name}", name="worker-1") for name in ("cordon_node", "uncordon_node")]
     assert outages(rest, scale(1), *nodes) == []
     assert outages(rest, scale(1), terminate(ns="reference"), scale(9), terminate(ns="reference", qty=-1)) == ["web"]
 
@@ -84,6 +84,12 @@ def test_a_drain_hits_the_selected_nodes_or_all(rest: Rest) -> None:
     assert outages(rest, python(drain)) == outages(rest, python(drain, name="")) == ["web"]
     assert outages(rest, python(drain, name="worker-1"), scale(4)) == []
     assert outages(rest, python(drain, label_selector="pool=other")) == []
+
+
+def test_a_drain_hits_no_more_nodes_than_its_count(rest: Rest) -> None:
+    one, two = (python("chaosk8s.node.actions.drain_nodes", count=count) for count in (1, 2))
+    assert outages(rest, one) == outages(rest, two) == []
+    assert outages(rest, one, two) == ["web"]
 
 
 def test_a_rollout_hits_what_its_strategy_allows(api: FakeApi, rest: Rest) -> None:

@@ -15,12 +15,13 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import custom_execution, experiment, runner
 from evenkeel.chaos.run import run
 from evenkeel.chaos.safety.journal import WATCHDOG_ROLE, Journal
+from evenkeel.chaos.safety.process import Process
 from evenkeel.chaos.safety.rollback import RollbackError
 from evenkeel.chaos.safety.state import journal_paths
 from evenkeel.chaos.settings import Settings
 from evenkeel.kube.access import ClusterError
 from tests.chaos.fake_api import PODS, FakeApi
-from tests.chaos.own_files import Step, hypothesis, probe, process, python, shell, terminate, write
+from tests.chaos.own_files import Step, http, hypothesis, probe, process, python, shell, terminate, write
 
 pytestmark = pytest.mark.integration(waits=True)
 
@@ -38,7 +39,7 @@ def test_rollbacks_run_after_sigkill_with_their_cluster_directory_and_variables(
         tmp_path,
         configuration={"primary": probe(process("cat", "primary")), "ns": {"type": "env", "key": "THEIR_NAMESPACE"}},
         secrets={"db": {"word": "open-sesame"}},
-        method=[shell("echo db-1 > primary; touch frozen") | {"pauses": {"after": 120}}],
+        method=[shell("echo db-1 > primary; sleep 120 & echo $! > pid; touch frozen; wait; touch late")],
         rollbacks=[python("theirs.thaw", text="${primary} ${word}"), terminate(ns="${ns}")],
     )
     options = ["--kubeconfig", "kubeconfig", "--context", "fake", "--profile", "lab", "--app-url", settings.app_url]
@@ -48,6 +49,7 @@ def test_rollbacks_run_after_sigkill_with_their_cluster_directory_and_variables(
             assert any((tmp_path / "frozen").exists() or prove.poll() for _ in attempts(90, 0.1))
             assert prove.poll() is None
             assert not [path for path in state.rglob("*.*") if "open-sesame" in path.read_text()]
+            program = Process.from_pid(int((tmp_path / "pid").read_text()))
             [journal] = map(Journal, journal_paths())
             if healer == "heal":
                 [watchdog] = [each.process for each in journal.opened() if each.role == WATCHDOG_ROLE]
@@ -59,6 +61,8 @@ def test_rollbacks_run_after_sigkill_with_their_cluster_directory_and_variables(
     assert any(not journal.pending() for _ in attempts(60, 0.1))
     assert [journal.undone_by(entry.id) for entry in journal.entries() if entry.fault] == [healer]
     assert (tmp_path / "thawed").read_text() == "db-0 open-sesame"
+    assert not program.alive
+    assert not (tmp_path / "late").exists()
     assert f"DELETE {PODS}/web-0" in api.changed
     assert not list(state.glob("*.rollbacks"))
 
@@ -95,7 +99,6 @@ def test_a_rollback_that_keeps_failing_stays_pending_and_shows_no_secret(setting
 @pytest.mark.parametrize(
     ("sections", "fails"),
     [
-        (hypothesis(shell("exit 1"), 0), True),
         (hypothesis(shell("exit 1"), 1), False),
         ({"method": [shell("exit 1")]}, True),
         ({"method": [process("true", None)]}, True),
@@ -112,3 +115,29 @@ def test_a_missing_function_of_a_rollback_is_found_before_the_method(settings: S
     with pytest.raises(ClusterError):
         execute(settings, tmp_path, {"method": [shell(f"touch {tmp_path}/ran")], "rollbacks": [python("os.nothing")]})
     assert not {"ran", "pending"} & {path.name for path in tmp_path.iterdir()}
+
+
+@pytest.mark.parametrize(("step", "rolls_back"), [(http("GET", "http://127.0.0.1:1"), False), (shell("exit 1"), True)])
+def test_after_a_failed_first_hypothesis_rollbacks_run_only_if_it_could_change_something(
+    settings: Settings, tmp_path: Path, step: Step, rolls_back: bool
+) -> None:
+    with pytest.raises(ClusterError):
+        execute(settings, tmp_path, {"rollbacks": [shell(f"touch {tmp_path}/ran")], **hypothesis(step, 0)})
+    assert (tmp_path / "ran").exists() == rolls_back
+    assert not (tmp_path / "pending").exists()
+
+
+def test_the_programs_of_the_method_are_ended_and_those_of_a_rollback_stay(settings: Settings, tmp_path: Path) -> None:
+    names = ("method", "rollbacks")
+    sections = {name: [shell(f"sleep 60 >/dev/null 2>&1 & echo $! > {tmp_path / name}")] for name in names}
+    execute(settings, tmp_path, sections)
+    ended, kept = (Process.from_pid(int((tmp_path / name).read_text())) for name in names)
+    custom_execution.finish_rollbacks(settings.open_cluster(), tmp_path / "pending")
+    assert any(not ended.alive for _ in attempts(5, 0.01))
+    assert kept.alive
+    os.kill(kept.pid, signal.SIGKILL)
+
+
+def test_a_program_is_in_the_journal_even_without_rollbacks(settings: Settings, tmp_path: Path) -> None:
+    plan = runner.plan(write(tmp_path, method=[shell("true")]), replace(settings, accept_outage=True))
+    assert "programs of own.json" in str(plan)

@@ -35,13 +35,18 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
     uids: Collection[str] = ()
     namespace: str = ""  # set if all of them are in one namespace, so that no cluster-wide list is needed
     max_pods: float = math.inf  # the fault picks at most this many of them
+    max_nodes: float = math.inf  # the fault picks at most this many of `nodes`
     budgets: Sequence[PodDisruptionBudget] = ()  # honoured, because the pods are evicted
 
     def covers(self, pods: Sequence[Pod]) -> bool:
         """Return whether all of `pods` can be unavailable at once."""
         if len(pods) > self.max_pods or any(_keeps_one(budget, pods) for budget in self.budgets):
             return False
-        return all(pod.spec.node_name in self.nodes or pod.metadata.uid in self.uids for pod in pods)
+        return self.covers_nodes({pod.spec.node_name or "" for pod in pods if pod.metadata.uid not in self.uids})
+
+    def covers_nodes(self, names: Collection[str]) -> bool:
+        """Return whether all of the named nodes can be hit at once."""
+        return len(names) <= self.max_nodes and all(name in self.nodes for name in names)
 
 
 class AffectedService(msgspec.Struct, frozen=True, order=True):

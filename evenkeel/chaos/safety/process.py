@@ -109,3 +109,24 @@ def terminate_group(pid: int, timeout_s: float = 8.0) -> None:
             for _ in attempts(timeout_s, every_s=0.05):
                 if psutil.Process(pid).status() == psutil.STATUS_ZOMBIE:
                     break
+
+
+def kill_marked(variable: str, token: str, timeout_s: float = 8.0) -> bool:
+    """Kill the processes that were started with `variable` set to `token`, and their descendants.
+
+    Return whether all have ended within `timeout_s` seconds.
+    """
+    for _ in attempts(timeout_s, every_s=0.05):
+        marked: set[psutil.Process] = set()
+        for pid in set(psutil.pids()) - {os.getpid()}:
+            with suppress(psutil.Error):  # it has ended, or is another user's
+                process = psutil.Process(pid)
+                if process.environ().get(variable) == token:
+                    marked |= {process, *process.children(recursive=True)}
+        if not marked:
+            return True
+        for stop_signal in (signal.SIGSTOP, signal.SIGKILL):  # a shell that saw its child die would run the next line
+            for process in marked:
+                with suppress(psutil.Error):
+                    process.send_signal(stop_signal)
+    return False

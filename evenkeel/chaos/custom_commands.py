@@ -1,0 +1,110 @@
+"""Reads which namespaces and cluster a command line plainly passes to kubectl, oc or Helm.
+
+This is best effort: it is no shell, and it does not open scripts. What it finds can only add a refusal.
+"""
+
+from __future__ import annotations
+
+import argparse
+import re
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import PurePath
+from string import Template
+
+CLUSTER_OPTIONS = {
+    "KUBERNETES_CONTEXT": ("--context", "--kube-context"),
+    "KUBERNETES_HOST": ("-s", "--server", "--kube-apiserver"),
+    "KUBECONFIG": ("--kubeconfig",),
+}
+"""The settings that select a cluster, and the options that do the same."""
+NAMESPACE = "namespace"
+ALL_NAMESPACES = "*"
+
+_CLIENTS = ("kubectl", "oc", "helm")
+_READS = ("get", "describe", "logs", "top", "wait", "events", "rollout status", "list", "ls", "status", "history")
+_NAMESPACE_KINDS = ("ns", "namespace", "namespaces")
+_OTHER_OPTIONS = ("-o", "--output", "-p", "--type", "-v", "--as", "--timeout", "--request-timeout", "--grace-period")
+_OPERATORS = "();|&`\n"
+
+
+def settings(script: str, environment: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+    """Yield `NAMESPACE` with each namespace that `script` changes, and each of `CLUSTER_OPTIONS` with its value."""
+    variables = dict(environment)
+    for command in _commands(script):
+        words = [Template(word).safe_substitute(variables) for word in command]
+        for index, word in enumerate(words):
+            if PurePath(word).name in _CLIENTS:
+                yield from _client_settings(words[index + 1 :])
+                break
+            if assignment := re.fullmatch(r"(\w+)=(\S+)", word):
+                variables[assignment[1]] = assignment[2]
+                if assignment[1] in CLUSTER_OPTIONS:
+                    yield assignment[1], assignment[2]
+        for word in command:
+            if " " in word and word != script:  # it may be a script too, as in `sh -c "..."` and "$(...)"
+                yield from settings(word, variables)
+
+
+def _commands(script: str) -> Iterator[list[str]]:
+    """Yield the words of each simple command. A command continues after a substitution, which leaves the word `$`."""
+    nested: list[list[str]] = [[]]
+    in_backticks = False
+    for token in _tokens(script):
+        if not token or token.strip(_OPERATORS):
+            nested[-1].append(token)
+            continue
+        for operator in token:
+            if operator == "`":
+                in_backticks = not in_backticks
+            if operator == "(":
+                nested.append([])
+            elif operator == "`" and in_backticks:
+                nested[-1].append("$")
+                nested.append([])
+            else:
+                yield nested.pop()
+                if operator not in ")`" or not nested:
+                    nested.append([])
+    yield from nested
+
+
+def _tokens(script: str) -> list[str]:
+    script = re.sub(r"(?m)^\s*#.*|\\\n|(?<=>)&|&(?=>)", "", script)  # comments, continuations and the & of 2>&1
+    lexer = shlex.shlex(script, posix=True, punctuation_chars=_OPERATORS)
+    lexer.whitespace, lexer.whitespace_split, lexer.commenters = " \t\r", True, ""
+    try:
+        return list(lexer)
+    except ValueError:  # a quote without an end, as in a here-document
+        return _tokens(re.sub(r"[\"'\\]", "", script))
+
+
+def _client_settings(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
+    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    known = {**CLUSTER_OPTIONS, NAMESPACE: ("-n", "--namespace"), "selector": ("-l", "--selector"), "_": _OTHER_OPTIONS}
+    for name, flags in known.items():
+        parser.add_argument(*flags, dest=name, nargs="?")
+    end = next((index for index, word in enumerate(arguments) if word in ("--", "#")), None)
+    options, rest = parser.parse_known_args(arguments[:end])
+    yield from ((name, value) for name in CLUSTER_OPTIONS if (value := getattr(options, name)))
+    operands = [word for word in rest if not word.startswith("-")]
+    if any(" ".join(operands[:length]) in _READS for length in (1, 2)):
+        return
+    namespaces = [options.namespace] if options.namespace else []
+    if {"-A", "--all-namespaces", "--all-namespaces=true"} & set(rest):
+        namespaces.append(ALL_NAMESPACES)
+    match operands:
+        case ["config", "use-context", context, *_]:
+            yield "KUBERNETES_CONTEXT", context
+        case [_, kind, *names] if kind.lower() in _NAMESPACE_KINDS:
+            namespaces += [ALL_NAMESPACES] if options.selector or "--all" in rest else names
+    for operand in operands:
+        kind, _, name = operand.partition("/")
+        if name and kind.lower() in _NAMESPACE_KINDS:
+            namespaces.append(name)
+    yield from ((NAMESPACE, name) for name in [*namespaces, *namespaces_in_paths(" ".join(rest))])
+
+
+def namespaces_in_paths(text: str) -> list[str]:
+    """Return the namespaces of the Kubernetes API paths in `text`."""
+    return re.findall(r"/apis?/\S+?/namespaces/([^/?\s]+)", text)
