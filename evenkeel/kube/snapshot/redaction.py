@@ -11,8 +11,8 @@ import hashlib
 import re
 import secrets
 from collections.abc import Callable, Collection, Iterable
-from functools import cache
-from typing import Annotated, Any, get_args, get_origin
+from functools import cache, lru_cache
+from typing import Annotated, Any, NamedTuple, get_args, get_origin
 
 import msgspec
 
@@ -56,16 +56,33 @@ _NAME_FIELD = re.compile(r"^(?:name|namespace|kind|apiVersion|group)$|(?<![Uu]se
 Redactor = Callable[["Redaction", Any], Any]
 
 
+class _Vocabulary(NamedTuple):
+    """Words in lower case, their spellings as settings, and the parts that they consist of."""
+
+    words: set[str]
+    settings: set[str]
+    parts: set[str]
+
+
+def _vocabulary(known: Collection[str]) -> _Vocabulary:
+    words = {word.lower() for word in known}
+    settings = {_normalize_setting(word) for word in words if _SETTING.fullmatch(word)}
+    parts = {part.lower() for word in {*known, *words} for part in _WORD_BOUNDARY.split(word) if part.isalpha()}
+    return _Vocabulary(words, settings, parts)
+
+
+_keyword_vocabulary = lru_cache(maxsize=2)(_vocabulary)  # every file has the same thousands of keywords
+
+
 class Redaction:
     """Redacts the objects of one file. The `known` words and the names of `objects` are kept."""
 
     def __init__(self, known: Collection[str], objects: Iterable[Object] = ()) -> None:
-        self._known = {word.lower() for word in known} | _object_names(objects)
-        self._known_settings = {_normalize_setting(word) for word in self._known if _SETTING.fullmatch(word)}
-        all_words = {*known, *self._known}
-        self._known_parts = {
-            part.lower() for word in all_words for part in _WORD_BOUNDARY.split(word) if part.isalpha()
-        }
+        keywords = _keyword_vocabulary(frozenset(known))
+        names = _vocabulary(_object_names(objects))
+        self._known = keywords.words | names.words
+        self._known_settings = keywords.settings | names.settings
+        self._known_parts = keywords.parts | names.parts
         self._key = secrets.token_bytes(32)
         self._word_cache: dict[str, str] = {}
         self._text_cache: dict[str, str] = {}

@@ -14,6 +14,8 @@ import time
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
+from filelock import FileLock
+
 from evenkeel.kube.artifacts.cache import cache_root, ensure_entry, key
 from evenkeel.kube.artifacts.tools import ArtifactError, Progress, run_tool
 
@@ -157,8 +159,9 @@ def ensure_unpacked(progress: Progress) -> Path:
 
 def unpack(packages: Sequence[str], target: Path, progress: Progress) -> None:
     """Unpack packages, and those of their dependencies that the host lacks, into a directory."""
-    with tempfile.TemporaryDirectory(dir=target) as base:
-        apt = Apt(Path(base))
+    base = cache_root() / "apt" / "host"  # kept, because reading the package lists takes longer than most downloads
+    with FileLock(base.with_suffix(".lock")):
+        apt = Apt(base)
         progress("reading Debian's package lists into the cache; the host's are not changed")
         apt.update()
         versions = packages_to_download(apt.plan(packages))
