@@ -63,6 +63,13 @@ def test_killing_the_only_replica_causes_an_outage(lab: Lab, single: DeployedApp
     assert "app: longest outage" in reasons(outcome)
 
 
+@seen_failing("REC-01")
+def test_a_slow_replacement_fails(lab: Lab, together: DeployedApp, tmp_path: Path) -> None:
+    outcome, (result,) = recovery_controls.evaluate_recovery("REC-01", settings(lab, together, tmp_path))
+    (replacement,) = (check for check in result.checks if check.name == "replacement-ready")
+    assert (outcome.verdict, replacement.verdict, replacement.budget_s) == ("fail", "fail", 5), replacement.message
+
+
 def test_only_replica_is_not_killed_unless_an_outage_is_allowed(lab: Lab, single: DeployedApp, tmp_path: Path) -> None:
     outcome = evaluate_recovery("REC-01", settings(lab, single, tmp_path, policy="", accept_outage=False))
     assert outcome.verdict == "unknown"
