@@ -20,7 +20,7 @@ from evenkeel.base.inputs import bounded_yaml
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos import custom_activities, custom_evidence, custom_execution
 from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.custom_footprint import CORDON_ACTIONS, SCALE_ACTIONS, footprints, is_bounded
+from evenkeel.chaos.custom_footprint import CORDON_ACTIONS, SCALE_ACTIONS, footprints, is_bounded, selected_nodes
 from evenkeel.chaos.experiment import Experiment, calls_builtin_fault, from_document, user_sections
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.disruption import Disruption
@@ -146,7 +146,7 @@ class Custom(Fault):
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback | None:
         scaled: list[ScaledWorkload] = []
-        closed: list[str] | None = None
+        nodes: set[str] = set()
         for activity in self._changes:
             if kind := SCALE_ACTIONS.get(activity.function):
                 workload = ScaledWorkload(kind, str(activity.arguments["ns"]), str(activity.arguments.get("name")))
@@ -155,9 +155,10 @@ class Custom(Fault):
                 replicas = context.rest.get(workload.path, Deployment).spec.replicas  # a Scale has it in the same place
                 scaled.append(msgspec.structs.replace(workload, replicas=replicas or 0))
             elif activity.function in CORDON_ACTIONS:
-                closed = _cordoned(context)
-        before = {"scaled": msgspec.to_builtins(scaled), "closed": closed}
-        steps = ["uncordon the nodes and scale the workloads back"] if scaled or closed is not None else []
+                selected = selected_nodes(context.rest, activity.arguments if is_bounded(activity) else {})
+                nodes |= {node.name for node in selected if not node.spec.unschedulable}
+        before = {"scaled": msgspec.to_builtins(scaled), "nodes": sorted(nodes)}
+        steps = ["uncordon the nodes and scale the workloads back"] if scaled or nodes else []
         own = [f"end the programs of {self._path.name}"] if self.irreversible_actions() else []
         own += [f"run the rollbacks of {self._path.name}"] if self._document.get("rollbacks") else []
         if own:
@@ -200,28 +201,22 @@ class Custom(Fault):
         return [checked("chaos-toolkit", not self._failures, "; ".join(self._failures) or "ended as completed")]
 
 
-def _cordoned(context: ExperimentContext) -> list[str]:
-    return [node.name for node in context.nodes() if node.spec.unschedulable]
-
-
 @rollback_action("run-chaos-toolkit-rollbacks")
-def roll_back_file(
-    cluster: Cluster, pending: str, scaled: Sequence[Mapping[str, Any]], closed: Sequence[str] | None
-) -> None:
+def roll_back_file(cluster: Cluster, pending: str, scaled: Sequence[Mapping[str, Any]], nodes: Sequence[str]) -> None:
     """End a file's programs, run its rollbacks that have not succeeded yet, and then `restore`, even if they fail."""
     try:
         custom_execution.finish_rollbacks(cluster, Path(pending))
     finally:
-        restore(cluster, scaled, closed)
+        restore(cluster, scaled, nodes)
 
 
 @rollback_action("restore-replicas-and-schedulability")
-def restore(cluster: Cluster, scaled: Sequence[Mapping[str, Any]], closed: Sequence[str] | None) -> None:
-    """Restore the replica counts, and uncordon all nodes except those in `closed`. Deleted workloads are skipped."""
+def restore(cluster: Cluster, scaled: Sequence[Mapping[str, Any]], nodes: Sequence[str]) -> None:
+    """Restore the replica counts, and uncordon `nodes`. Deleted workloads are skipped."""
     rest = Rest.for_cluster(cluster)
-    if closed is not None:
+    if nodes:
         for node in rest.items("/api/v1/nodes", Node):
-            if node.spec.unschedulable and node.name not in closed:
+            if node.spec.unschedulable and node.name in nodes:
                 cordon(rest, node.name, unschedulable=False)
     for workload in msgspec.convert(scaled, list[ScaledWorkload]):
         try:

@@ -36,12 +36,14 @@ def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:
     arguments = activity.arguments
     if activity.function == "uncordon_node":
         return {}
-    if activity.function in custom_footprint.CORDON_ACTIONS:
+    if activity.function == "cordon_node":
         return _cordoned(custom_footprint.selected_nodes(context.rest, arguments))
     footprint = custom_footprint.footprint(context.rest, activity)
+    if activity.function == "drain_nodes":  # its cordon proves nothing, because it skips pods with local storage
+        return _uids(pod for pod in _pods(context, context.app_namespace) if pod.spec.node_name in footprint.nodes)
     pods = [pod for pod in _pods(context, footprint.namespace) if pod.metadata.uid in footprint.uids]
     if activity.function == "terminate_pods":
-        return {f"uid of pod {pod.namespace}/{pod.name}": pod.metadata.uid for pod in pods if footprint.max_pods > 0}
+        return _uids(pods) if footprint.max_pods > 0 else {}
     names = sorted(f"{pod.name} {pod.metadata.uid[:8]}" for pod in pods)
     return {f"pods of {footprint.namespace}/{arguments['name']}": ", ".join(names) or "none"}
 
@@ -60,6 +62,10 @@ def _unbounded(context: ExperimentContext, activity: Activity, before: Evidence)
 def _pods(context: ExperimentContext, namespace: str) -> list[Pod]:
     pods = context.rest.items(resource_path("pods", namespace), Pod)
     return [pod for pod in pods if not (pod.metadata.deletion_timestamp or pod.finished)]
+
+
+def _uids(pods: Iterable[Pod]) -> dict[str, str]:
+    return {f"uid of pod {pod.namespace}/{pod.name}": pod.metadata.uid for pod in pods}
 
 
 def _cordoned(nodes: Iterable[Node]) -> dict[str, str]:

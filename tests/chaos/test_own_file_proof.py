@@ -10,6 +10,8 @@ import pytest
 from evenkeel.chaos import custom
 from evenkeel.chaos.application import parse
 from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.settings import Settings
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import PODS, WEB, FakeApi, pod
@@ -20,19 +22,25 @@ pytestmark = pytest.mark.integration
 Proven = Callable[..., bool]
 
 
+def prepared(
+    settings: Settings, folder: Path, *method: Step, **sections: list[Step]
+) -> tuple[ExperimentContext, Fault, Victim]:
+    cluster = settings.open_cluster()
+    context = ExperimentContext(cluster, Rest.for_cluster(cluster), parse("reference/web"))
+    _, fault = custom.read(Path(write(folder, method=list(method), **sections)))
+    return context, fault, fault.select(context, "file")
+
+
 @pytest.fixture
 def proven(api: FakeApi, settings: Settings, state: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Proven:
     monkeypatch.setattr(custom, "PROOF_TIMEOUT_S", 0.1)
     state.mkdir(mode=0o700, exist_ok=True)
-    cluster = settings.open_cluster()
-    context = ExperimentContext(cluster, Rest.for_cluster(cluster), parse("reference/web"))
     api.replaces_pods = False
 
     def inject(step: Step, meanwhile: Callable[[], None] = lambda: None, **sections: list[Step]) -> bool:
         api.before_request["GET /readyz"] = meanwhile
         method = [step, probe(http("GET", f"{api.url}/readyz"))]
-        _, fault = custom.read(Path(write(tmp_path, method=method, **sections)))
-        victim = fault.select(context, "file")
+        context, fault, victim = prepared(settings, tmp_path, *method, **sections)
         before = fault.evidence(context, victim)
         fault.inject(context, victim)
         return fault.verify(victim, before, fault.evidence(context, victim))
@@ -69,3 +77,25 @@ def test_rollbacks_neither_prove_nor_hide_the_fault(api: FakeApi, proven: Proven
     )
     assert proven(cordon, rollbacks=[uncordon])
     assert not api.cordoned()
+
+
+def test_a_drain_is_proven_by_an_eviction_and_not_by_its_cordon(
+    api: FakeApi, settings: Settings, tmp_path: Path
+) -> None:
+    node = api.objects[f"{PODS}/web-0"]["spec"]["nodeName"]
+    context, fault, victim = prepared(settings, tmp_path, python("chaosk8s.node.actions.drain_nodes", name=node))
+    before = fault.evidence(context, victim)
+    api.objects[f"/api/v1/nodes/{node}"]["spec"]["unschedulable"] = True
+    assert not fault.verify(victim, before, fault.evidence(context, victim))
+    del api.objects[f"{PODS}/web-0"]
+    assert fault.verify(victim, before, fault.evidence(context, victim))
+
+
+def test_a_node_that_somebody_else_cordons_stays_cordoned(api: FakeApi, settings: Settings, tmp_path: Path) -> None:
+    context, fault, victim = prepared(settings, tmp_path, python("chaosk8s.node.actions.cordon_node", name="worker-1"))
+    rollback = fault.rollback(context, victim)
+    assert rollback is not None
+    for node in ("worker-1", "worker-3"):
+        api.objects[f"/api/v1/nodes/{node}"]["spec"]["unschedulable"] = True
+    custom.restore(context.cluster, **rollback.args)
+    assert api.cordoned() == ["worker-3"]

@@ -12,6 +12,7 @@ from evenkeel.chaos.load.sampler import Workload
 from evenkeel.chaos.monitoring import named_url, prometheus_for
 from evenkeel.kube.prometheus.client import PrometheusError
 from evenkeel.kube.prometheus.ready_pods import ready_pods
+from evenkeel.kube.prometheus.series import Series
 
 logger = logging.getLogger(__name__)
 
@@ -37,11 +38,16 @@ def record(context: LoadContext, subject: Workload, peak_start: float) -> None:
         if named_url(context.settings, context.profile):
             context.values[UNREACHABLE] = 1
         return
-    if pods is None or not (before := pods.at(peak_at)):
-        return
-    context.values[READY_BEFORE] = before
-    context.values[READY_AT_PEAK] = max(pods.values)
-    context.values[READY_AFTER] = pods.values[-1]
+    if pods is not None:
+        context.values |= ready_counts(pods, peak_at)
+
+
+def ready_counts(pods: Series, peak_at: float) -> dict[str, float]:
+    """Return the Ready pods at `peak_at`, their maximum since, and the last count. Empty if none was Ready then."""
+    if not (before := pods.at(peak_at)):
+        return {}
+    since = [ready for at, ready in zip(pods.times, pods.values, strict=True) if at > peak_at]
+    return {READY_BEFORE: before, READY_AT_PEAK: max([before, *since]), READY_AFTER: pods.values[-1]}
 
 
 def evaluate_scale_up(recording: Recording, evaluation: Evaluation) -> None:

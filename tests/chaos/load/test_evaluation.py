@@ -14,7 +14,14 @@ from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.evaluation import Evaluation, verdict
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.sampler import PodSample, WorkloadSample
-from evenkeel.chaos.load.scaling_confirmation import NOT_CONFIRMED, READY_AFTER, READY_AT_PEAK, READY_BEFORE
+from evenkeel.chaos.load.scaling_confirmation import (
+    NOT_CONFIRMED,
+    READY_AFTER,
+    READY_AT_PEAK,
+    READY_BEFORE,
+    ready_counts,
+)
+from evenkeel.kube.prometheus.series import Series
 
 FOLDER = Path(__file__).parent / "recordings"
 
@@ -139,6 +146,20 @@ def test_scaling_without_prometheus_is_reported_as_not_confirmed() -> None:
         del recording.values[name]
     figure = metrics_by_name(recording, "autoscaling")["prometheus-up"]
     assert (figure.value, figure.budget, figure.what) == (None, None, NOT_CONFIRMED)
+
+
+def test_new_pods_that_do_not_stay_ready_fail() -> None:
+    recording = load_recording("autoscaling")
+    crashed_at = recording.span[0] + 30
+    map_samples(
+        recording, lambda each: msgspec.structs.replace(each, pods=each.pods[:2]) if each.at > crashed_at else each
+    )
+    assert metrics_by_name(recording, "autoscaling")["enough-pods"].verdict == "fail"
+
+
+def test_pods_from_before_the_load_do_not_confirm_scaling() -> None:
+    pods = Series(labels={}, times=[10, 90, 110, 200], values=[3, 2, 2, 2])
+    assert ready_counts(pods, peak_at=100) == {READY_BEFORE: 2, READY_AT_PEAK: 2, READY_AFTER: 2}
 
 
 def test_latency_that_stays_high_fails() -> None:

@@ -141,7 +141,9 @@ def _evaluate_scale_up(recording: Recording, peak_end: float, sizes: list[int], 
     first_ready_at = track.first_time(peak_start, lambda sample: sample.ready > initial)
     event = "a new pod was Ready"
     evaluation.add_duration("first-pod-ready", event, peak_start, first_ready_at, scaling.until_ready(), "acted")
-    all_ready_at = track.first_time(peak_start, lambda sample: sample.ready >= final > initial)
+    # Pods that were Ready only for a moment added no capacity.
+    short_at = [sample.at for sample in track.samples_between(peak_start, peak_end) if sample.ready < final]
+    all_ready_at = track.first_time(max(short_at, default=peak_start), lambda sample: sample.ready >= final > initial)
     until_all_ready = scaling.until_ready(len(track.scaling_steps(peak_start, peak_end)))
     evaluation.add_duration("enough-pods", f"all {final} pods were Ready", peak_start, all_ready_at, until_all_ready)
     target = evaluation.latency_target_s = evaluation.limit("latency-target", LATENCY_TARGET_S)
