@@ -16,10 +16,11 @@ import msgspec
 
 from evenkeel.audit.application.probes import period_s
 from evenkeel.chaos.load.sampler import Workload
+from evenkeel.kube.metrics_api import metrics_deployment
 from evenkeel.kube.objects.pod import Container, Pod
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
-from evenkeel.kube.rest import Rest, RestError
+from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.snapshot.views.control_plane import CONTROLLER_MANAGER, duration_s, flags
 from evenkeel.kube.unstructured import integer, mapping, mappings
 from evenkeel.model.simulation.horizontal_scaling import METRICS_DELAY_S
@@ -34,7 +35,6 @@ CONTAINER_START_S = 10.0
 DEFAULT_METRIC_RESOLUTION_S = 60.0
 DEFAULT_SCALE_DOWN_WINDOW_S = 300
 DEFAULT_POLICY_PERIOD_S = 15
-METRICS_SERVER_SELECTORS = ("k8s-app=metrics-server", "app.kubernetes.io/name=metrics-server")
 
 
 class ScalingRules(msgspec.Struct, frozen=True):
@@ -66,7 +66,7 @@ class ScalingSettings(msgspec.Struct, frozen=True, kw_only=True):
         }
 
     def until_ready(self, steps: int = 1) -> Waits:
-        """Return the waits from a rise of the load until the pods of `steps` decisions are Ready."""
+        """Return the waits from a rise of the load until the pods that `steps` scaling steps add are Ready."""
         start = {"container start": CONTAINER_START_S, "probes": self.probe_delay_s}
         return {**self.until_decision(self.up, steps), **start}
 
@@ -89,8 +89,8 @@ def read_settings(rest: Rest, workload: Workload) -> ScalingSettings:
     """
     scaler = rest.get(workload.scaler_path, HorizontalPodAutoscaler)
     pod = rest.get(workload.deployment_path, Deployment).spec.template.spec
-    controllers = _pods(rest, f"component={CONTROLLER_MANAGER}")
-    metrics_servers = _pods(rest, *METRICS_SERVER_SELECTORS)
+    controllers = _controller_managers(rest)
+    metrics_servers = _metrics_servers(rest)
     window_s = _flag_s(controllers, "horizontal-pod-autoscaler-downscale-stabilization", DEFAULT_SCALE_DOWN_WINDOW_S)
     return ScalingSettings(
         metric_resolution_s=_flag_s(metrics_servers, "metric-resolution", DEFAULT_METRIC_RESOLUTION_S),
@@ -114,9 +114,17 @@ def _rules(scaler: HorizontalPodAutoscaler, direction: str, default_window_s: in
     return ScalingRules(window_s, max(periods, default=DEFAULT_POLICY_PERIOD_S))
 
 
-def _pods(rest: Rest, *selectors: str) -> list[Pod]:
+def _controller_managers(rest: Rest) -> list[Pod]:
     with suppress(RestError):  # the objective then says what it assumes
-        return [pod for selector in selectors for pod in rest.items("/api/v1/pods", Pod, {"labelSelector": selector})]
+        return rest.items(
+            resource_path("pods", "kube-system"), Pod, {"labelSelector": f"component={CONTROLLER_MANAGER}"}
+        )
+    return []
+
+
+def _metrics_servers(rest: Rest) -> list[Pod]:
+    with suppress(RestError, LookupError):
+        return [Pod(spec=metrics_deployment(rest).spec.template.spec)]
     return []
 
 

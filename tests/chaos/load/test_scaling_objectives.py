@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.sampler import Workload
 from evenkeel.chaos.load.scaling_objectives import ScalingRules, ScalingSettings, read_settings, total_s
+from evenkeel.kube.metrics_api import METRICS_API_SERVICE_PATH
 from evenkeel.kube.rest import Rest
 from tests.chaos.load.test_evaluation import load_recording, map_samples, metrics_by_name
 
@@ -21,21 +22,34 @@ WEB = Workload(namespace="shop", deployment="web", scaler="web")
 
 
 class Objects:
-    """Serves an autoscaler, its Deployment, and one pod with the given arguments for each label selector."""
+    """Serves an autoscaler, its Deployment, and a program with the given arguments for each name.
+
+    The metrics API is registered with the Service of the program "metrics".
+    """
 
     def __init__(self, arguments: dict[str, list[str]], behavior: dict[str, Any], container: dict[str, Any]) -> None:
-        self.arguments = arguments
+        pods = {
+            name: {"metadata": {"labels": {"k8s-app": name}}, "spec": {"containers": [{"args": args}]}}
+            for name, args in arguments.items()
+        }
+        self.lists = {
+            "/api/v1/namespaces/kube-system/pods": [pods[name] for name in pods if name == "kube-controller-manager"],
+            "/apis/apps/v1/namespaces/monitoring/deployments": [{"spec": {"template": pod}} for pod in pods.values()],
+        }
         self.specs = {
             WEB.scaler_path: {"behavior": behavior},
             WEB.deployment_path: {"template": {"spec": {"containers": [container]}}},
+            METRICS_API_SERVICE_PATH: {"service": {"namespace": "monitoring", "name": "metrics"}},
+            "/api/v1/namespaces/monitoring/services/metrics": {"selector": {"k8s-app": "metrics"}},
         }
 
     def get(self, path: str, kind: type) -> Any:
         return msgspec.convert({"spec": self.specs[path]}, kind)
 
-    def items(self, path: str, kind: type, query: dict[str, str]) -> list[Any]:
-        args = self.arguments.get(query["labelSelector"])
-        return [] if args is None else [msgspec.convert({"spec": {"containers": [{"args": args}]}}, kind)]
+    find = get
+
+    def items(self, path: str, kind: type, query: dict[str, str] | None = None) -> list[Any]:
+        return [msgspec.convert(item, kind) for item in self.lists[path]]
 
 
 def settings_of(arguments: dict[str, list[str]], behavior: dict[str, Any], **container: Any) -> ScalingSettings:
@@ -48,8 +62,8 @@ def on_the_lab() -> Recording:
 
 def test_settings_come_from_the_flags_the_autoscaler_and_the_probes() -> None:
     arguments = {
-        "component=kube-controller-manager": ["--horizontal-pod-autoscaler-sync-period=5s"],
-        "k8s-app=metrics-server": ["--metric-resolution=10s"],
+        "kube-controller-manager": ["--horizontal-pod-autoscaler-sync-period=5s"],
+        "metrics": ["--metric-resolution=10s"],
     }
     policies = {"policies": [{"periodSeconds": 5}]}
     behavior = {"scaleUp": policies, "scaleDown": policies | {"stabilizationWindowSeconds": 10}}
@@ -63,8 +77,13 @@ def test_hidden_flags_are_assumed_and_scaling_down_waits_for_the_default_window(
 
 
 def test_a_metrics_server_without_the_flag_needs_two_scrapes_a_minute_apart() -> None:
-    settings = settings_of({"app.kubernetes.io/name=metrics-server": []}, {})
+    settings = settings_of({"metrics": []}, {})
     assert total_s(settings.until_decision(settings.up)) == 20 + 60 + 60 + 15
+
+
+def test_a_program_that_is_only_named_metrics_server_does_not_lengthen_the_objective() -> None:
+    settings = settings_of({"metrics-server": [], "metrics": ["--metric-resolution=10s"]}, {})
+    assert settings.metric_resolution_s == 10
 
 
 def test_each_further_step_waits_for_the_period_of_the_scaling_policy() -> None:

@@ -29,8 +29,8 @@ from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.chaos.safety.rollback import Rollback, RollbackError, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Capability, Cluster
+from evenkeel.kube.metrics_api import METRICS_API_SERVICE, METRICS_API_SERVICE_PATH, metrics_deployment
 from evenkeel.kube.objects.extension import APIService
-from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, resource_path
@@ -40,11 +40,8 @@ METRICS_SERVER_TARGET = "metrics-server"
 PROMETHEUS_TARGET = "prometheus"
 NO_PODS_EVIDENCE = "none"
 NO_RESPONSE_EVIDENCE = "no response"
-METRICS_API_SERVICE = "v1beta1.metrics.k8s.io"
 AVAILABLE_TIMEOUT_S = 150.0
 PROMETHEUS_TIMEOUT_S = 2.0
-
-_API_SERVICE_PATH = f"/apis/apiregistration.k8s.io/v1/apiservices/{METRICS_API_SERVICE}"
 
 
 def create_autoscaled_workload(context: ExperimentContext, victim: Victim) -> None:
@@ -180,7 +177,7 @@ def scale_back(cluster: Cluster, namespace: str, deployment: str, replicas: int,
     _scale(rest, namespace, deployment, replicas)
     problem = ""
     for _ in attempts(AVAILABLE_TIMEOUT_S, every_s=0.5):
-        available = rest.get(_API_SERVICE_PATH, APIService).available
+        available = rest.get(METRICS_API_SERVICE_PATH, APIService).available
         if available is not None and available.status == "True":
             return
         problem = redact.message(available.message) if available else "it has no Available condition"
@@ -191,21 +188,10 @@ def scale_back(cluster: Cluster, namespace: str, deployment: str, replicas: int,
 
 def _metrics_deployment(context: ExperimentContext) -> Deployment:
     """Return the Deployment behind the metrics API. Raises `NoVictimError` if there is none."""
-    api_service = context.rest.find(_API_SERVICE_PATH, APIService)
-    if api_service is None:
-        raise NoVictimError(f"{context.cluster.name} has no APIService {METRICS_API_SERVICE}; install metrics-server")
-    backend = api_service.spec.service
-    if backend is None:
-        raise NoVictimError(f"APIService {METRICS_API_SERVICE} is served by the API server itself; skip this fault")
-    service = context.rest.get(resource_path("services", backend.namespace, backend.name), Service)
-    selector = (service.spec.selector or {}).items()
-    for deployment in context.rest.items(resource_path("apps/v1/deployments", backend.namespace), Deployment):
-        if selector and selector <= (deployment.spec.template.metadata.labels or {}).items():
-            return deployment
-    raise NoVictimError(
-        f"no Deployment is behind Service {backend.namespace}/{backend.name}, which serves {METRICS_API_SERVICE}; skip "
-        "this fault"
-    )
+    try:
+        return metrics_deployment(context.rest)
+    except LookupError as error:
+        raise NoVictimError(f"{error}; install metrics-server, or skip this fault") from error
 
 
 def _metrics_pod_uids(context: ExperimentContext, namespace: str) -> set[str]:
