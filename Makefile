@@ -122,7 +122,7 @@ reference: $(READY) prober artifacts
 
 # The prober that runs in pods, for this machine's architecture. It is not in git, and is compiled when missing or stale.
 prober: $(READY)
-	@$(PYTHON_HERE) evenkeel/chaos/prober/inside/build.py
+	@$(PYTHON_HERE) evenkeel/chaos/clients/prober/inside/build.py
 
 lint: $(READY)
 	$(VENV)/bin/ruff check .
@@ -187,5 +187,5 @@ ifeq ($(CACHE),1)
 	@if [ -x $(PYTHON_HERE) ]; then $(PYTHON_HERE) -m evenkeel.lab.artifacts --remove; fi
 endif
 	@rm -rf $(VENV) build *.egg-info .mypy_cache .ruff_cache .pytest_cache .hypothesis
-	@rm -f evenkeel/chaos/prober/inside/prober.amd64 evenkeel/chaos/prober/inside/prober.arm64
+	@rm -f evenkeel/chaos/clients/prober/inside/prober.amd64 evenkeel/chaos/clients/prober/inside/prober.arm64
 	@find . -name __pycache__ -type d -prune -exec rm -rf {} +

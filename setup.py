@@ -13,7 +13,7 @@ from setuptools import setup
 from setuptools.command.build_py import build_py
 
 FOLDERS = ("suites", "experiments", "loadtests", "fixtures", "reports/templates")
-PROBER = Path("evenkeel/chaos/prober/inside")
+PROBER = Path("evenkeel/chaos/clients/prober/inside")
 WITH_PROBER = os.environ.get("EVENKEEL_BUILD_PROBER") == "1"
 # Loaded by path: importing its package would need Evenkeel's dependencies.
 prober_build = run_path(str(PROBER.absolute() / "build.py"))

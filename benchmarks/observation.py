@@ -30,7 +30,7 @@ from evenkeel.audit.rehearsal import binaries, kubelets
 from evenkeel.audit.rehearsal.api import LOOPBACK, ApiError, path
 from evenkeel.audit.rehearsal.control_plane import ControlPlane
 from evenkeel.base.result import model
-from evenkeel.chaos.watch.results import SAMPLES_FILE
+from evenkeel.chaos.prove.watch.results import SAMPLES_FILE
 from evenkeel.kube.objects.pod import Pod
 
 NAMESPACE = "shop"

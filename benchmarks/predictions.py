@@ -41,7 +41,7 @@ from evenkeel.base import profile as profiles  # noqa: E402
 from evenkeel.base.confidentiality import private_files  # noqa: E402
 from evenkeel.base.result.matrix import Matrix, Scenario  # noqa: E402
 from evenkeel.chaos import runner  # noqa: E402
-from evenkeel.chaos.interrupt import graceful_shutdown  # noqa: E402
+from evenkeel.chaos.safety.interrupt import graceful_shutdown  # noqa: E402
 from evenkeel.chaos.safety.state import state_directory  # noqa: E402
 from evenkeel.kube.client import connect  # noqa: E402
 from evenkeel.kube.clusters import discovery  # noqa: E402

@@ -25,7 +25,8 @@ import msgspec
 
 from evenkeel.base.result.model import Cluster, Profile, Run, State, Tool, timestamp
 from evenkeel.base.result.verdict import summarize
-from evenkeel.chaos import experiment, runner
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.faults import experiment
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters import discovery
 from evenkeel.kube.clusters.cluster import ClusterError

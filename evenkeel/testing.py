@@ -25,7 +25,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.model import Experiment, Verdict
 
 if TYPE_CHECKING:
-    from evenkeel.chaos.settings import Settings
+    from evenkeel.chaos.context.settings import Settings
 
 __all__ = ["Chaos", "Outcome", "RequestStats", "chaos"]
 
@@ -66,7 +66,7 @@ class Outcome:
         The test fails if no such request succeeded during the fault.
         """
         __tracebackhide__ = True
-        from evenkeel.chaos.traffic.outages import KIND
+        from evenkeel.chaos.clients.traffic.outages import KIND
 
         targets = {target.name: target for target in self.experiment.targets if target.kind == KIND}
         if name not in targets:
@@ -173,8 +173,9 @@ class Chaos:
     def _run(self, fault: str, target: str, settings: Settings) -> Experiment:
         """Run the fault and record its result for the reports. A signal ends the session afterwards."""
         __tracebackhide__ = True
-        from evenkeel.chaos import interrupt, runner
+        from evenkeel.chaos.experiment import runner
         from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
+        from evenkeel.chaos.safety import interrupt
 
         fault_id = runner.find_experiment(fault)[1].id
         if not target and fault_id == ZONE_FAULT:
@@ -194,7 +195,7 @@ def _locustfile(settings: Settings) -> str:
 def _same_application(run: Settings, test: Settings) -> bool:
     """Return whether both target the same workload, and not through two different Services."""
     from evenkeel.audit.options import OPTIONS
-    from evenkeel.chaos.application import resolve
+    from evenkeel.chaos.context.application import resolve
     from evenkeel.kube.rest import Rest
 
     targets_caller = test.edges and test.app == OPTIONS["app"].default
@@ -222,7 +223,8 @@ def chaos(request: pytest.FixtureRequest) -> Iterator[Chaos]:
             pytrace=False,
         )
     from evenkeel.audit.plugin import get_session
-    from evenkeel.chaos import plugin, runner
+    from evenkeel.chaos import plugin
+    from evenkeel.chaos.experiment import runner
 
     settings = plugin.prepare(config)
     yield Chaos(settings, request, before_fault=get_session(config).check_target)

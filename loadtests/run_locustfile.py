@@ -1,7 +1,7 @@
 """Runs somebody else's locustfile at a constant number of users, and records every request.
 
-`evenkeel.chaos.traffic.locustfile` starts this script, with its settings as JSON in $EVENKEEL_LOCUST_CONFIG.
-The records go to an inherited file, one JSON array a line; `evenkeel.chaos.traffic.recording` describes them.
+`evenkeel.chaos.clients.traffic.locustfile` starts this script, with its settings as JSON in $EVENKEEL_LOCUST_CONFIG.
+The records go to an inherited file, one JSON array a line; `evenkeel.chaos.clients.traffic.recording` describes them.
 Of an error only the type and the status are recorded, because its message may quote a URL or a response.
 
 The process kills its group when its standard input is closed. It imports nothing from `loadtests`, because the user's

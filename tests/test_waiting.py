@@ -9,7 +9,7 @@ import time
 import pytest
 
 from evenkeel.base.timing.waiting import attempts, map_in_threads
-from evenkeel.chaos import interrupt
+from evenkeel.chaos.safety import interrupt
 
 
 class FakeClock:

@@ -8,9 +8,8 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row, Scenario, Strength, TargetImpact
-from evenkeel.chaos.load.runner import NAMESPACE_PREFIX
-from evenkeel.chaos.prober.config import REFERENCE
-from evenkeel.chaos.prober.outage import (
+from evenkeel.chaos.clients.prober.config import REFERENCE
+from evenkeel.chaos.clients.prober.outage import (
     SUCCESS_THRESHOLD,
     Interval,
     Window,
@@ -18,7 +17,8 @@ from evenkeel.chaos.prober.outage import (
     find_stalls,
     inconclusive_reason,
 )
-from evenkeel.chaos.prober.sample import Sample, read
+from evenkeel.chaos.clients.prober.sample import Sample, read
+from evenkeel.chaos.load.runner import NAMESPACE_PREFIX
 from evenkeel.model.impact.estimate import NEGLIGIBLE_OUTAGE_S
 
 MAX_GAP_S = 3.0  # closer failures are one outage: in a partial outage, some requests in between succeed

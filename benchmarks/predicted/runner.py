@@ -14,16 +14,18 @@ from benchmarks.predicted.faults import FAULT_BY_SCENARIO, TargetedFault, zone
 from benchmarks.predicted.services import SERVICES
 from benchmarks.predicted.testbed import PROBE_INTERVAL_S, Testbed
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
-from evenkeel.chaos import measurement, runner
-from evenkeel.chaos.experiment import Experiment
-from evenkeel.chaos.experiment_run import ExperimentRun
+from evenkeel.chaos.clients.prober.config import REFERENCE, Config
+from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.clients.prober.sample import SamplesError
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.conclusion import probe_results
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import baseline, probing, teardown
+from evenkeel.chaos.experiment.steps import injection, preparation, recovery
+from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.interrupt import Interrupted, graceful_shutdown
-from evenkeel.chaos.observing.poll_history import NEVER
-from evenkeel.chaos.prober.config import REFERENCE, Config
-from evenkeel.chaos.prober.prober import Prober
-from evenkeel.chaos.prober.sample import SamplesError
-from evenkeel.chaos.procedure import baseline, injection, measuring, preparation, recovery, teardown
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
 
 OBSERVATION_FACTOR = 1.5  # times the longest estimate; a service that is still out then counts as stuck
 SETTLE_S = 10.0
@@ -151,7 +153,7 @@ def _start_prober(run: ExperimentRun, fault: TargetedFault) -> None:
         NotMeasuredError: No baseline could be established.
         ProberError: The prober did not start.
     """
-    targets = [target for target in measuring.targets(run) if target.name in SHARED_TARGETS or target.kind == REFERENCE]
+    targets = [target for target in probing.targets(run) if target.name in SHARED_TARGETS or target.kind == REFERENCE]
     slower = [msgspec.structs.replace(target, interval_s=PROBE_INTERVAL_S) for target in targets]
     run.prober = Prober(Config(targets=[*slower, *fault.probe_targets], samples=str(run.samples_path)))
     run.prober.start()
@@ -166,7 +168,7 @@ def finish_measurement(run: ExperimentRun, fault: TargetedFault, scenario_run: S
         recording = run.active_prober.recording()
     except (OSError, SamplesError) as error:
         return msgspec.structs.replace(scenario_run, trouble=str(error))
-    problems = measurement.recording_problems(run, recording)
+    problems = probe_results.recording_problems(run, recording)
     if run.proven == NEVER:
         problems = ["the fault is not proven to have happened", *run.problems]
     return msgspec.structs.replace(

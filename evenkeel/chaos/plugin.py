@@ -21,8 +21,8 @@ from evenkeel.kube.clusters.cluster import Cluster
 
 if TYPE_CHECKING:
     from evenkeel.chaos.checks.audits import Audits
+    from evenkeel.chaos.context.settings import Settings
     from evenkeel.chaos.result import Result
-    from evenkeel.chaos.settings import Settings
 
 EXPERIMENT_REPORT_PROPERTY = "evenkeel.experiment"
 DISRUPTION_NOT_ALLOWED = "experiments change the cluster: permit them with --allow-disruption"
@@ -32,7 +32,7 @@ Run = Callable[..., "Result"]
 
 def settings_from_options(cluster: Cluster, config: pytest.Config) -> Settings:
     """Return the settings for experiments on `cluster` that the options of this pytest run select."""
-    from evenkeel.chaos.settings import from_options, option_names
+    from evenkeel.chaos.context.settings import from_options, option_names
 
     option = get_session(config).option
     return from_options({name: option(name) for name in option_names() & OPTIONS.keys()}).for_cluster(cluster)
@@ -86,7 +86,7 @@ def _check_start(config: pytest.Config) -> None:
 
 
 def _refuse_if_busy(cluster: Cluster) -> None:
-    from evenkeel.chaos import runner
+    from evenkeel.chaos.experiment import runner
     from evenkeel.chaos.safety.lease import LeaseBusyError
 
     try:
@@ -98,8 +98,8 @@ def _refuse_if_busy(cluster: Cluster) -> None:
 
 
 def _check_data_url(url: str) -> None:
-    from evenkeel.chaos.data.catalogue import find
-    from evenkeel.chaos.data.system import DataError
+    from evenkeel.chaos.clients.data.catalogue import find
+    from evenkeel.chaos.clients.data.system import DataError
 
     try:
         find(url)
@@ -117,9 +117,9 @@ def pytest_collection_finish(session: pytest.Session) -> None:
         full_name("disruption") in getattr(item, "fixturenames", ()) for item in session.items
     ):
         return
-    from evenkeel.chaos.procedure import preparation
+    from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
+    from evenkeel.chaos.experiment.steps import preparation
     from evenkeel.chaos.safety.preflight import RefusedError
-    from evenkeel.chaos.traffic import preflight as traffic_preflight
 
     settings = settings_from_options(cluster, config)
     try:
@@ -136,7 +136,7 @@ def disruption(evenkeel_cluster: Cluster, pytestconfig: pytest.Config) -> Iterat
     """Provide the settings for all experiments, and clean up after the last one. Skips without --allow-disruption."""
     if not pytestconfig.getoption("evenkeel_allow_disruption"):
         pytest.skip(DISRUPTION_NOT_ALLOWED)
-    from evenkeel.chaos import runner
+    from evenkeel.chaos.experiment import runner
 
     settings = settings_from_options(evenkeel_cluster, pytestconfig)
     yield settings
@@ -146,7 +146,7 @@ def disruption(evenkeel_cluster: Cluster, pytestconfig: pytest.Config) -> Iterat
 @control_fixture("session")
 def audits(disruption: Settings) -> Audits:
     """Return the audits that run before and after every fault."""
-    from evenkeel.chaos import runner
+    from evenkeel.chaos.experiment import runner
 
     return runner.audits_for(disruption)
 
@@ -170,9 +170,10 @@ def run(
     The function raises `NotApplicable` if the cluster does not support the fault, and `Unknown` after an interrupt.
     """
     from evenkeel.audit.expect import NotApplicable, VerdictUnknown
-    from evenkeel.chaos import interrupt, runner
-    from evenkeel.chaos.crash import InternalError
+    from evenkeel.base.crash import InternalError
+    from evenkeel.chaos.experiment import runner
     from evenkeel.chaos.result import NOT_APPLICABLE
+    from evenkeel.chaos.safety import interrupt
 
     def run_experiment(name: str, target: str = "") -> Result:
         if request.session.shouldstop == interrupt.MESSAGE:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from evenkeel.base.result.probe_summary import bare_reason, describe_probes
 from evenkeel.base.wording import printable
+from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.experiment.runner import Plan
 from evenkeel.chaos.faults import catalogue, experiment_file
 from evenkeel.chaos.result import Result, outage_text
-from evenkeel.chaos.runner import Plan
-from evenkeel.chaos.traffic import outages
 
 
 def result_text(result: Result) -> str:

@@ -36,7 +36,7 @@ def doctor(
     Exit code 4: the cluster is unreachable.
     """
     from evenkeel.audit.opening import InputError, InputOptions, open_input
-    from evenkeel.chaos import doctor
+    from evenkeel.chaos.experiment import doctor
     from evenkeel.cli.doctor_text import diagnosis_text
     from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -118,10 +118,10 @@ def role(
 
 
 def _disruptor_role(ids: list[str], app: str, namespace: str) -> str:
-    from evenkeel.chaos import experiment
-    from evenkeel.chaos.application import parse
+    from evenkeel.chaos.context.application import parse
+    from evenkeel.chaos.experiment.role import api_only_faults, manifests, namespace_manifests, node_faults
+    from evenkeel.chaos.faults import experiment
     from evenkeel.chaos.faults.catalogue import fault
-    from evenkeel.chaos.role import api_only_faults, manifests, namespace_manifests, node_faults
     from evenkeel.kube.clusters.cluster import ClusterError
 
     with exit_on_error(experiment.UnknownExperimentError, ValueError, ClusterError):

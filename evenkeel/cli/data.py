@@ -17,10 +17,10 @@ from evenkeel.cli.output import exit_on_error, print_result, print_stderr
 
 def watch_writes(data: str, seconds: float, rate: float, clients: int, directory: Path, output: str) -> None:
     """Write to the URL `data` for a while, read everything back, remove what was written, and evaluate the history."""
-    from evenkeel.chaos.data import readback
-    from evenkeel.chaos.data.history import HistoryError
-    from evenkeel.chaos.data.system import DataError, display_url
-    from evenkeel.chaos.data.writer import Writer
+    from evenkeel.chaos.clients.data import readback
+    from evenkeel.chaos.clients.data.history import HistoryError
+    from evenkeel.chaos.clients.data.system import DataError, display_url
+    from evenkeel.chaos.clients.data.writer import Writer
 
     writer = Writer(data, directory, rate, clients)
     try:
@@ -46,8 +46,8 @@ def evaluate(
 
     Exit codes: 1 a write was lost, duplicated or reordered, 5 the history could not be evaluated.
     """
-    from evenkeel.chaos.data import evaluation
-    from evenkeel.chaos.data.history import HistoryError
+    from evenkeel.chaos.clients.data import evaluation
+    from evenkeel.chaos.clients.data.history import HistoryError
 
     with exit_on_error(HistoryError, OSError):
         account = evaluation.evaluate(file)

@@ -15,8 +15,8 @@ from evenkeel.cli import options
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
 
 if TYPE_CHECKING:
+    from evenkeel.chaos.context.settings import Settings as Settings
     from evenkeel.chaos.result import Result
-    from evenkeel.chaos.settings import Settings as Settings
 else:
     Settings = Any  # Typer evaluates annotations at run time, and the real import is slow
 
@@ -68,7 +68,7 @@ def with_settings(extra_options: options.OptionGroup) -> Callable[[options.Comma
 
 def build_settings(**values: Any) -> Settings:
     """Build the settings from the values of a command's options. Without a kubeconfig, they select the lab."""
-    from evenkeel.chaos.settings import from_options
+    from evenkeel.chaos.context.settings import from_options
     from evenkeel.kube import clusters
 
     logging.basicConfig(level=logging.WARNING, format="%(message)s")
@@ -84,12 +84,14 @@ def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed
 
     Invalid input and cluster errors end the command with a one-line message and exit code 4.
     """
-    from evenkeel.chaos import monitoring, progress, runner
-    from evenkeel.chaos.custom import Custom
-    from evenkeel.chaos.data.catalogue import find
-    from evenkeel.chaos.data.system import DataError
+    from evenkeel.base import progress
+    from evenkeel.chaos.clients.data.catalogue import find
+    from evenkeel.chaos.clients.data.system import DataError
+    from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
+    from evenkeel.chaos.context import monitoring
+    from evenkeel.chaos.experiment import runner
+    from evenkeel.chaos.faults.files.custom import Custom
     from evenkeel.chaos.safety.lease import LeaseBusyError
-    from evenkeel.chaos.traffic import preflight as traffic_preflight
     from evenkeel.kube.clusters.cluster import ClusterError
     from evenkeel.kube.prometheus import config_check
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from evenkeel.base.profile import Power
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.wording import printable
-from evenkeel.chaos.doctor import Ability, Diagnosis
+from evenkeel.chaos.experiment.doctor import Ability, Diagnosis
 from evenkeel.chaos.faults import catalogue
 from evenkeel.kube.clusters.cluster import Capability
 from evenkeel.kube.clusters.nodes.access import NO_SWITCH_REASON, NodeAccess

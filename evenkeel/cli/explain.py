@@ -55,8 +55,7 @@ def _controls() -> Iterator[Entry]:
 
 
 def _faults() -> Iterator[Entry]:
-    from evenkeel.chaos import experiment
-    from evenkeel.chaos.faults import catalogue, experiment_file
+    from evenkeel.chaos.faults import catalogue, experiment, experiment_file
 
     for name, definition in sorted(experiment.load_all().items(), key=lambda item: item[1].fault):
         fault = catalogue.fault(definition.fault)

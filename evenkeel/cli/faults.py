@@ -55,7 +55,9 @@ def run_faults(
 
     Exit codes: 1 an experiment failed, 2 interrupted, 5 one is unknown or none applies.
     """
-    from evenkeel.chaos import interrupt, labelled_system, runner
+    from evenkeel.chaos.context import labelled_system
+    from evenkeel.chaos.experiment import runner
+    from evenkeel.chaos.safety import interrupt
     from evenkeel.cli.chaos_text import plan_text, result_text
 
     ids = options.split_list(faults or (), "--fault")
@@ -103,8 +105,9 @@ def run_soak(
     settings: Settings,
 ) -> None:
     """Run experiments in random order, checking the cluster after each."""
-    from evenkeel.chaos import interrupt, runner
-    from evenkeel.chaos import soak as soaking
+    from evenkeel.chaos.experiment import runner
+    from evenkeel.chaos.prove import soak as soaking
+    from evenkeel.chaos.safety import interrupt
     from evenkeel.cli.chaos_text import result_text
 
     seconds = to_seconds(soak, "--soak")

@@ -25,7 +25,7 @@ from evenkeel.base.inputs.limits import CLUSTER_AUDIT_TIMEOUT_S, MIB
 from evenkeel.base.result.matrix import Matrix, Scenario
 from evenkeel.base.result.model import State, Verdict
 from evenkeel.base.wording import one_line
-from evenkeel.chaos import interrupt
+from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.options import to_arguments
 from evenkeel.cli.output import print_stderr
 from evenkeel.report import runs

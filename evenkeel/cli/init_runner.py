@@ -24,7 +24,7 @@ from evenkeel.base.profile.baseline import Baseline
 from evenkeel.base.result.model import TESTS_LAYER, State
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_NOTHING_EVALUATED
 from evenkeel.base.wording import join_truncated, one_line, relative_path
-from evenkeel.chaos import interrupt
+from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import environment_audits, options, suite_runner
 from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.cli.output import exit_with_error, print_stderr

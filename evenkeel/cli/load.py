@@ -38,10 +38,10 @@ def run_load_tests(
     settings: Settings,
 ) -> None:
     """Run load tests in sequence. If Locust itself was the bottleneck, the verdict is unknown."""
+    from evenkeel.chaos.experiment.runner import clean_up
     from evenkeel.chaos.load import catalogue, runner
     from evenkeel.chaos.load.evaluation import result_text
     from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT
-    from evenkeel.chaos.runner import clean_up
     from evenkeel.kube.clusters.cluster import ClusterError
 
     ids = options.split_list(load or (), "--load")

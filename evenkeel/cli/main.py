@@ -175,7 +175,7 @@ def _upload_runs(code: int) -> int:
     store_url = os.environ.get("EVENKEEL_STORE", "")
     if not store_url or not (sys.argv[1:2] == ["run"] or "--fleet" in sys.argv):
         return code
-    from evenkeel.chaos import interrupt
+    from evenkeel.chaos.safety import interrupt
     from evenkeel.cli import upload
     from evenkeel.report.history.stores import StoreError
     from evenkeel.report.runs import base_directory

@@ -12,13 +12,13 @@ from evenkeel.base.profile import ProfileError, measurements
 from evenkeel.base.result import model
 from evenkeel.base.result.plan import Omission, PlanResult, Untested
 from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, exit_code_for
-from evenkeel.chaos import interrupt
+from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.prove import recording
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import PlannedFault
 from evenkeel.chaos.prove.plan_run import PlanRun
 from evenkeel.chaos.result import FAIL, PASS, Result
-from evenkeel.chaos.runner import UsageError
+from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import prove_text
 from evenkeel.cli.output import exit_on_error, print_stderr, wrap_to_terminal
 from evenkeel.kube.clusters.cluster import ClusterError

@@ -11,12 +11,12 @@ from evenkeel.base.result.measurement import LOAD_CHECK, Agreement, Measurement
 from evenkeel.base.result.plan import Subject, Untested, WeaknessKind
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import Plan, PlannedFault
 from evenkeel.chaos.prove.peak_load import SATURATION_CHECK
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Target
-from evenkeel.chaos.traffic import outages
 from evenkeel.report import matrix
 from evenkeel.report.plan import describe_weakness, remedy, untested_lines
 from evenkeel.report.wording import count

@@ -15,7 +15,7 @@ import typer
 from evenkeel import plugin
 from evenkeel.audit import suites
 from evenkeel.base.result.verdict import EXIT_FAILED
-from evenkeel.chaos import interrupt
+from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import audit_output, options, suite_runner
 from evenkeel.cli.custom_suites import CustomSuitesCheck
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr

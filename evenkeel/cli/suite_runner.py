@@ -19,7 +19,7 @@ from evenkeel.audit.session import ENVIRONMENT_KEY
 from evenkeel.base.installation import content
 from evenkeel.base.result.model import Run
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
-from evenkeel.chaos import interrupt
+from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.custom_suites import CustomSuitesCheck, imported_afresh
 from evenkeel.report import recorder
 from evenkeel.sources.model import Environment

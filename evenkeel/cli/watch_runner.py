@@ -14,16 +14,16 @@ from evenkeel.base.result import model
 from evenkeel.base.result.measurement import with_measurements, worst_measurement
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, exit_code_for
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.prober.prober import ProberError
+from evenkeel.chaos.clients.prober.prober import ProberError
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.prove import recording
 from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.watch import period
+from evenkeel.chaos.prove.watch.observer import MAX_SETTLING_S, Observer
+from evenkeel.chaos.prove.watch.results import POD_SAMPLES_FILE, REMAINDER, SAMPLES_FILE
+from evenkeel.chaos.prove.watch.subjects import HOW_TO_PROBE
 from evenkeel.chaos.result import FAIL, UNKNOWN, Check, Result, Target, outage_text
-from evenkeel.chaos.runner import UsageError
-from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.watch import period
-from evenkeel.chaos.watch.observer import MAX_SETTLING_S, Observer
-from evenkeel.chaos.watch.results import POD_SAMPLES_FILE, REMAINDER, SAMPLES_FILE
-from evenkeel.chaos.watch.subjects import HOW_TO_PROBE
 from evenkeel.cli.output import exit_on_error, print_result, print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import WRITE_HINT
 from evenkeel.cli.prove_text import REACHABILITY_NOTE

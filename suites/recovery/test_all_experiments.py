@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from evenkeel.audit.fixtures import Expect, control
 from evenkeel.chaos.checks import acknowledged_writes, audits, coupled_restarts, single_leader
-from evenkeel.chaos.evaluation import evaluate_across_experiments
+from evenkeel.chaos.checks.evaluation import evaluate_across_experiments
 from evenkeel.chaos.result import Result
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.audit.fixtures import Expect, control
-from evenkeel.chaos.evaluation import available_targets, evaluate_application, outage_subject
+from evenkeel.chaos.checks.evaluation import available_targets, evaluate_application, outage_subject
 from evenkeel.chaos.plugin import Run
 from evenkeel.chaos.result import UNKNOWN, explain
 from evenkeel.kube.clusters.cluster import Cluster

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.audit.fixtures import Expect, control
-from evenkeel.chaos.evaluation import evaluate
+from evenkeel.chaos.checks.evaluation import evaluate
 from evenkeel.chaos.plugin import Run
 
 

@@ -10,8 +10,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from evenkeel.chaos import experiment, runner
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.faults import experiment
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, fake_nodes
 

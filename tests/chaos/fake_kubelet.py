@@ -19,7 +19,7 @@ from types import TracebackType
 from typing import Any
 from urllib.parse import urlsplit
 
-from evenkeel.chaos.prober.inside import REQUESTS_FILE, RESOLV_CONF
+from evenkeel.chaos.clients.prober.inside import REQUESTS_FILE, RESOLV_CONF
 from tests.chaos.fake_api import TEMPLATE, FakeApi
 
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), "")

@@ -21,7 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PROGRAM = """
 import sys
 from pathlib import Path
-from evenkeel.chaos import experiment
+from evenkeel.chaos.faults import experiment
 from evenkeel.chaos.safety import guard
 experiment.FOLDER = Path(sys.argv.pop(1))
 guard.RESPONSE_TIMEOUT_S = 5.0
@@ -117,7 +117,7 @@ class Run:
 
     @property
     def prober(self) -> psutil.Process:
-        return self.child("evenkeel.chaos.prober")
+        return self.child("evenkeel.chaos.clients.prober")
 
     @property
     def journals(self) -> list[Journal]:

@@ -51,7 +51,8 @@ class PodDelete(Fault):
 '''
 PROGRAM = """
 import sys
-from evenkeel.chaos import experiment, faults
+from evenkeel.chaos.faults import experiment
+from evenkeel.chaos import faults
 from pathlib import Path
 faults.__path__.append(sys.argv.pop(1))
 experiment.FOLDER = Path(sys.argv.pop(1))

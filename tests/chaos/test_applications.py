@@ -8,10 +8,10 @@ from typing import Any
 import msgspec
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.application import Application, parse, resolve
+from evenkeel.chaos.context.application import Application, parse, resolve
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.safety.preflight import Permission
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest

@@ -12,11 +12,11 @@ from unittest.mock import Mock
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.clients import user_probes
-from evenkeel.chaos.procedure import preparation
-from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.traffic import locustfile
+from evenkeel.chaos.clients.probes import user_probes
+from evenkeel.chaos.clients.traffic import locustfile
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.rest import Rest
 from evenkeel.testing import Chaos
@@ -67,7 +67,7 @@ def test_a_test_may_allow_more_than_the_policy(
 def test_an_application_that_got_no_request_is_not_known_to_survive_a_fault_elsewhere(
     with_policy: WithPolicy, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("evenkeel.chaos.conclusion.collection._hit_application", lambda _: False)
+    monkeypatch.setattr("evenkeel.chaos.experiment.conclusion.collection._hit_application", lambda _: False)
     with pytest.raises(pytest.fail.Exception, match="no request was sent"):
         Chaos(replace(with_policy(""), app_url=""), request).assert_survives("pod-kill")
     assert take_result(request)["verdict"] == "unknown"
@@ -90,7 +90,7 @@ def test_a_tier_that_names_a_service_applies_to_locust(
         for kind in ALL_KINDS:  # the fake serves only the kinds that faults need
             prefix = f"/apis/{kind.group}" if kind.group else "/api"
             api.objects[f"{prefix}/{kind.version}/namespaces/reference/{kind.plural}"] = {"items": []}
-        monkeypatch.delattr("evenkeel.chaos.outage_limit._classes_by_selector")
+        monkeypatch.delattr("evenkeel.chaos.checks.outage_limit._classes_by_selector")
     experiment, fault = runner.find_experiment("pod-kill")
     settings = with_policy("tiers: {gold: {match: [reference/storefront], max_outage: 2s}}")
     run = preparation.open_run(experiment, settings, fault)
@@ -147,7 +147,7 @@ def test_the_url_of_the_lab_measures_only_its_reference_application(
 ) -> None:
     web = json.loads(Rest.for_cluster(settings.open_cluster()).request("GET", WEB))
     api.objects[WEB.replace("/web", "/cart")] = web
-    monkeypatch.setattr("evenkeel.chaos.procedure.measuring.application_url", lambda _: api.url)
+    monkeypatch.setattr("evenkeel.chaos.experiment.measuring.probing.application_url", lambda _: api.url)
     experiment, fault = runner.find_experiment("pod-kill")
     run = preparation.open_run(experiment, replace(settings, app="reference/cart", app_url=""), fault)
     probes = user_probes.from_options(run.context, run.settings)

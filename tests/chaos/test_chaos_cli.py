@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
-from evenkeel.chaos import experiment
+from evenkeel.chaos.faults import experiment
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.state import journal_path

@@ -8,13 +8,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from evenkeel.chaos import starvation
-from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader
+from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader, starvation
 from evenkeel.chaos.checks.acknowledged_writes import StoredWrite
-from evenkeel.chaos.observing.leases import Election
-from evenkeel.chaos.observing.observer import Change, StaticPod
-from evenkeel.chaos.observing.poll_history import PollHistory
-from evenkeel.chaos.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.history.leases import Election
+from evenkeel.chaos.history.observer import Change, StaticPod
+from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.result import Check, Result
 from evenkeel.kube.clusters.pressure import CpuUsage
 

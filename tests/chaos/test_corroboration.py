@@ -10,12 +10,12 @@ import msgspec
 import pytest
 
 from evenkeel.base.profile import ErrorRatio
-from evenkeel.chaos import runner
-from evenkeel.chaos.corroboration import errors, recovered
-from evenkeel.chaos.corroboration.corroborate import agreement, recovery
-from evenkeel.chaos.corroboration.query_period import QueryPeriod
+from evenkeel.chaos.checks.corroboration import errors, recovered
+from evenkeel.chaos.checks.corroboration.query_period import QueryPeriod
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.conclusion.corroborate import agreement, recovery
 from evenkeel.chaos.result import PrometheusObservation, Target
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.clusters.cluster import ExternalUrls
 from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.kube.prometheus.series import Series

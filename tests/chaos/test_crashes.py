@@ -10,10 +10,10 @@ from unittest.mock import Mock
 
 import pytest
 
+from evenkeel.base.crash import InternalError
 from evenkeel.base.result.verdict import EXIT_INTERNAL_ERROR
-from evenkeel.chaos import runner
-from evenkeel.chaos.crash import InternalError
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.cli.main import main
 from tests.chaos.fake_api import FakeApi
 
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.integration(waits=True)
 
 WITH_DEFECT = """
 import pkgutil, sys
-from evenkeel.chaos import runner
+from evenkeel.chaos.experiment import runner
 type(runner.find_experiment("pod-kill")[1]).select = lambda *_: 1 / 0
 sys.exit(pkgutil.resolve_name(sys.argv.pop(1))())
 """

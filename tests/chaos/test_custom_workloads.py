@@ -8,10 +8,11 @@ from typing import Any
 import pytest
 
 from evenkeel.base.result.matrix import FAULT_KINDS
-from evenkeel.chaos import application, role
-from evenkeel.chaos.application import Application, parse, resolve
-from evenkeel.chaos.clients import routes
-from evenkeel.chaos.context import ExperimentContext, is_rolling_out
+from evenkeel.chaos.clients.probes import routes
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.application import Application, parse, resolve
+from evenkeel.chaos.context.experiment_context import ExperimentContext, is_rolling_out
+from evenkeel.chaos.experiment import role
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.pods import app_pods, revisions, rolling_update
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster

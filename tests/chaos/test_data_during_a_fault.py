@@ -8,10 +8,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.procedure import teardown
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.measuring import teardown
 from evenkeel.chaos.result import Check, Result
-from evenkeel.chaos.settings import Settings
 from tests.chaos.data import servers
 from tests.chaos.data.servers import Server
 from tests.chaos.fake_api import PODS, FakeApi

@@ -14,7 +14,8 @@ from typer.testing import CliRunner
 
 from evenkeel.base.profile import Nodes, Power
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import runner
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.control_plane import certificate_expiry, control_plane_down
 from evenkeel.chaos.faults.network import bad_link, endpoint_failure, partition
@@ -24,7 +25,6 @@ from evenkeel.chaos.safety.guard import Guard
 from evenkeel.chaos.safety.journal import RUNNER_ROLE, Journal
 from evenkeel.chaos.safety.rollback import apply_rollback, rollback
 from evenkeel.chaos.safety.state import journal_path
-from evenkeel.chaos.settings import Settings
 from evenkeel.cli.cluster import app
 from evenkeel.kube.clusters import reopen
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError

@@ -7,10 +7,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from evenkeel.chaos import experiment, runner
-from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.faults import catalogue, experiment
 from evenkeel.chaos.safety.state import journal_paths
-from evenkeel.chaos.settings import Settings
 from tests.chaos.fake_api import FakeApi
 
 pytestmark = pytest.mark.integration

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos import custom, experiment
+from evenkeel.chaos.faults import experiment
+from evenkeel.chaos.faults.files import custom
 
 SHIPPED = experiment.FOLDER / "pods" / "pod-kill.yaml"
 ROLLBACKS = "rollbacks: [{type: action, name: mine, provider: {type: process, path: 'true'}}]\nmethod:"

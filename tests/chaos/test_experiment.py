@@ -10,15 +10,15 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.measuring import baseline
 from evenkeel.chaos.faults.pods import pod_kill
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.procedure import baseline
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.state import journal_paths
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.rest import RestError
 from tests.chaos.fake_api import PODS, RUN_LEASE, WRITES, FakeApi
@@ -288,5 +288,5 @@ def test_pod_fault_does_not_import_the_official_kubernetes_client(api: FakeApi, 
         run.wait_for_injection()
     finally:
         run.close()
-    assert "evenkeel.chaos.prober.config" in run.output, "the interpreter lists its imports"
+    assert "evenkeel.chaos.clients.prober.config" in run.output, "the interpreter lists its imports"
     assert "kubernetes.client" not in run.output

@@ -12,9 +12,11 @@ from typing import Any
 import msgspec
 import pytest
 
-from evenkeel.chaos import access, runner
-from evenkeel.chaos.procedure import recovery, teardown
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.clients import access
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.measuring import teardown
+from evenkeel.chaos.experiment.steps import recovery
 from evenkeel.kube import kubeconfig
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED, Run

@@ -16,10 +16,10 @@ import msgspec
 import pytest
 
 from evenkeel.base.profile.fields import MonitoringServer, Secret
-from evenkeel.chaos import runner
-from evenkeel.chaos.corroboration import grafana
+from evenkeel.chaos.checks.corroboration import grafana
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
-from evenkeel.chaos.settings import Settings
 from tests.adversarial.secrets.authority import Authority
 
 pytestmark = pytest.mark.integration(waits=True)

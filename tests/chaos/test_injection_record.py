@@ -9,10 +9,10 @@ import pytest
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import acknowledged_writes
 from evenkeel.chaos.checks.acknowledged_writes import StoredWrite
-from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.chaos.observing.poll_history import NEVER
-from evenkeel.chaos.prober.outage import Interval
-from evenkeel.chaos.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.outage import Interval
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.history.poll_history import NEVER
 
 PROFILE = Profile(name="test", budgets={"F-15": {"return": 3, "refusal": 2}})
 

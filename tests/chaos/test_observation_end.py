@@ -8,9 +8,9 @@ from typing import cast
 
 import pytest
 
-from evenkeel.chaos.experiment import Experiment
-from evenkeel.chaos.experiment_run import ExperimentRun
-from evenkeel.chaos.procedure import recovery
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.steps import recovery
+from evenkeel.chaos.faults.experiment import Experiment
 
 MAX_S = 400.0
 
@@ -34,7 +34,7 @@ def observe(
         recovered=False,
         **dict.fromkeys(("context", "observed", "traffic")),
     )
-    monkeypatch.setattr("evenkeel.chaos.access.is_lost", lambda _: False)
+    monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda _: False)
     monkeypatch.setattr(recovery, "time", SimpleNamespace(sleep=lambda s: setattr(clock, "time", clock.time + s)))
     monkeypatch.setattr(recovery, "refresh_evidence", lambda _: None)
     monkeypatch.setattr(recovery, "has_recovered", lambda *_: clock.time >= cluster_s)

@@ -10,13 +10,13 @@ import yaml
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario
-from evenkeel.chaos.application import Application
+from evenkeel.chaos.checks.outage_limit import ClientLimits, classes_in_model
+from evenkeel.chaos.clients.prober.config import REFERENCE, Target
+from evenkeel.chaos.clients.traffic import locustfile
+from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.catalogue import all_faults
-from evenkeel.chaos.outage_limit import ClientLimits, classes_in_model
-from evenkeel.chaos.prober.config import REFERENCE, Target
-from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.traffic import locustfile
-from evenkeel.chaos.watch.results import observed_limit
+from evenkeel.chaos.prove.watch.results import observed_limit
 from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.impact.matrix import estimate_matrix

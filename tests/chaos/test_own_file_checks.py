@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.fake_api import FakeApi, pod
 from tests.chaos.own_files import Step, http, hypothesis, policy, probe, process, python, shell, terminate, write

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.chaos.custom_activities import activities
+from evenkeel.chaos.faults.files.activities import activities
 from tests.chaos.own_files import shell
 
 

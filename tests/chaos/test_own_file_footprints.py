@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from evenkeel.chaos.custom_activities import activities
-from evenkeel.chaos.custom_footprint import footprints
+from evenkeel.chaos.faults.files.activities import activities
+from evenkeel.chaos.faults.files.footprint import footprints
 from evenkeel.chaos.safety.blast_radius import Footprint, read_affected
 from evenkeel.kube.access import ClusterError
 from evenkeel.kube.rest import Rest

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos import custom
-from evenkeel.chaos.application import parse
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.files import custom
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import PODS, WEB, FakeApi, pod
 from tests.chaos.own_files import Step, http, probe, python, shell, terminate, write

@@ -12,13 +12,15 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import custom_execution, experiment, runner
-from evenkeel.chaos.run import run
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.run import run
+from evenkeel.chaos.faults import experiment
+from evenkeel.chaos.faults.files import execution as custom_execution
 from evenkeel.chaos.safety.journal import WATCHDOG_ROLE, Journal
 from evenkeel.chaos.safety.process import Process
 from evenkeel.chaos.safety.rollback import RollbackError
 from evenkeel.chaos.safety.state import journal_paths
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.access import ClusterError
 from tests.chaos.fake_api import PODS, FakeApi
 from tests.chaos.own_files import Step, http, hypothesis, probe, process, python, shell, terminate, write

@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.prober.config import Target
-from evenkeel.chaos.prober.outage import compute_outage
-from evenkeel.chaos.prober.partial import longest_partial_outage
-from evenkeel.chaos.prober.sample import Outcome, Recording, Sample
-from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.stopping import outages
+from evenkeel.chaos.checks import ongoing_outages
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.outage import compute_outage
+from evenkeel.chaos.clients.prober.partial import longest_partial_outage
+from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from tests.chaos.fake_api import FakeApi
 
 pytestmark = pytest.mark.integration(waits=True)
@@ -46,7 +46,7 @@ def test_a_partial_outage_lasts_from_its_first_failure_to_its_last(pattern: str,
 def test_a_partial_outage_meets_the_stop_condition() -> None:
     target = Target(name="app", kind="app", url="", interval_s=0.1)
     recording = Recording(targets=[target], samples={"app": samples("xxxxxxx..." * 4)})
-    assert "of the requests to app have failed" in outages.exceeded([recording], 3, since=0, now=4.5)
+    assert "of the requests to app have failed" in ongoing_outages.exceeded([recording], 3, since=0, now=4.5)
 
 
 def test_a_partial_outage_over_the_limit_fails_the_experiment(api: FakeApi, settings: Settings, tmp_path: Path) -> None:

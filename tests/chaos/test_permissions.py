@@ -9,14 +9,14 @@ import msgspec
 import pytest
 import yaml
 
-from evenkeel.chaos import role, runner
-from evenkeel.chaos.application import parse
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import role, runner
+from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.procedure import preparation
 from evenkeel.chaos.safety import blast_radius
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.clusters.cluster import Capability
 from tests.chaos.fake_api import FakeApi, kube_proxy
 from tests.chaos.permissions import covers, required_permission

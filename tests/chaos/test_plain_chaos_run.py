@@ -15,9 +15,9 @@ import pytest
 import yaml
 from chaoslib.experiment import ensure_experiment_is_valid
 
-from evenkeel.chaos import experiment, hypothesis
-from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults import catalogue, experiment
 from evenkeel.chaos.safety.journal import Journal
+from evenkeel.chaos.toolkit import hypothesis
 from evenkeel.kube.objects.pod import LabelSelector, Requirement
 from tests.chaos.fake_api import PODS, RUN_LEASE, TEMPLATE, WRITES, FakeApi, pod
 

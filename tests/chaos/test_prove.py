@@ -13,12 +13,12 @@ from typer.testing import CliRunner
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
 from evenkeel.base.result.model import Experiment, State, Verdict
 from evenkeel.base.result.plan import Omission, Subject, Untested, Weakness, WeaknessKind
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.prove import experiments
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import Plan, PlannedFault
 from evenkeel.chaos.prove.scope import Scope
-from evenkeel.chaos.runner import UsageError
-from evenkeel.chaos.settings import Settings
 from evenkeel.cli import prove, prove_text
 from evenkeel.cli.output import wrap_to_terminal
 from evenkeel.cli.prove_runner import execute, exit_status

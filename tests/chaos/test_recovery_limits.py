@@ -6,7 +6,7 @@ import pytest
 
 from evenkeel.chaos.checks import recoveries
 from evenkeel.chaos.faults.observation import Step
-from evenkeel.chaos.observing.poll_history import PollHistory
+from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.result import Check
 
 INJECTED, ENDED = 100.0, 130.0

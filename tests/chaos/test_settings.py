@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.audit.options import OPTIONS
-from evenkeel.chaos.settings import Settings, from_environment, from_options, option_names
+from evenkeel.chaos.context.settings import Settings, from_environment, from_options, option_names
 
 
 def test_the_environment_and_the_options_give_the_same_settings() -> None:

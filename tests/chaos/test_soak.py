@@ -14,10 +14,11 @@ import msgspec
 import pytest
 from typer.testing import CliRunner
 
-from evenkeel.chaos import experiment, interrupt, soak
-from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults import catalogue, experiment
+from evenkeel.chaos.prove import soak
+from evenkeel.chaos.prove.soak import Candidate
 from evenkeel.chaos.result import Result, Target
-from evenkeel.chaos.soak import Candidate
+from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.prove import app
 from evenkeel.kube.clusters.cluster import Capability
 from tests.chaos.fake_api import FakeApi

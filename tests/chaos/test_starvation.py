@@ -8,9 +8,10 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.model import Bucket
-from evenkeel.chaos import runner, starvation
+from evenkeel.chaos.checks import starvation
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import FAIL, Check, Result, Target
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.clusters.nodes.operations import NodeOperations
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
 from tests.chaos.fake_api import PODS, FakeApi

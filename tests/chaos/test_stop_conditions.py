@@ -12,13 +12,13 @@ import pytest
 from msgspec.structs import replace
 from typer.testing import CliRunner
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.prober.config import Target
-from evenkeel.chaos.prober.sample import Outcome, Recording, Sample
+from evenkeel.chaos.checks import ongoing_outages
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result, parse_timestamp
-from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.stopping import outages
-from evenkeel.chaos.stopping.monitor import Condition, Monitor
+from evenkeel.chaos.safety.monitor import Condition, Monitor
 from evenkeel.cli import prove
 from evenkeel.cli.chaos_text import result_text
 from tests.chaos.fake_api import FakeApi
@@ -160,7 +160,7 @@ def recording(good_s: int, failing_s: int) -> Recording:
 
 def test_silent_probes_stop_the_fault_once_the_outage_may_be_over_the_limit() -> None:
     silent_since_30 = recording(good_s=10, failing_s=20)
-    assert outages.exceeded([silent_since_30], 30, since=0, now=39) == ""
-    with pytest.raises(outages.NoProbesError):
-        outages.exceeded([silent_since_30], 30, since=0, now=41)
-    assert outages.exceeded([silent_since_30, recording(41, 0)], 30, since=0, now=41) == ""
+    assert ongoing_outages.exceeded([silent_since_30], 30, since=0, now=39) == ""
+    with pytest.raises(ongoing_outages.NoProbesError):
+        ongoing_outages.exceeded([silent_since_30], 30, since=0, now=41)
+    assert ongoing_outages.exceeded([silent_since_30, recording(41, 0)], 30, since=0, now=41) == ""

@@ -9,14 +9,14 @@ from typing import cast
 import pytest
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.client import Client
-from evenkeel.chaos.experiment import Experiment
-from evenkeel.chaos.experiment_run import NO_VICTIM, ExperimentRun
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
+from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
+from evenkeel.chaos.experiment.steps import recovery
 from evenkeel.chaos.faults.catalogue import fault
-from evenkeel.chaos.node_replacement import VictimNodes
-from evenkeel.chaos.prober.config import Target
-from evenkeel.chaos.prober.sample import Outcome, Recording, Sample
-from evenkeel.chaos.procedure import recovery
+from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.result import Check
 
 KINDS = {"api-write": "api-write", "app": "app"}
@@ -71,7 +71,7 @@ def test_health_status_is_trusted_only_after_kubelets_could_report(
     failed: dict[str, float], healthy: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     run = FakeRun(late=(105.0, 108.0), failed=failed)
-    monkeypatch.setattr("evenkeel.chaos.access.is_lost", lambda context: False)
+    monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda context: False)
     monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=run.clock.now, sleep=run.sleep))
     recovery.wait_healthy(cast("ExperimentRun", run))
     assert run.healthy == pytest.approx(healthy, abs=2 * recovery.POLL_S)

@@ -14,8 +14,8 @@ import pytest
 import yaml
 
 from deploy.helm import table
-from evenkeel.chaos import role as disruptor
-from evenkeel.chaos.application import parse
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.experiment import role as disruptor
 from evenkeel.kube.snapshot import role as auditor
 from tests.deploy import helm
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos import doctor
+from evenkeel.chaos.experiment import doctor
 from evenkeel.kube.clusters.cluster import Cluster
 from tests.lab import condition, killing
 

@@ -13,8 +13,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.application import parse
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.safety import guard, run_namespace
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.kube.clusters.cluster import Cluster

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from typing import Any
 
 from evenkeel.audit.verdict import Outcome
-from evenkeel.chaos import runner
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
-from evenkeel.chaos.settings import Settings
 from tests.chaos.recovery import seen_failing
 
 

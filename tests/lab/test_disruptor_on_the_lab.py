@@ -16,9 +16,9 @@ from typing import Any
 import pytest
 import yaml
 
-from evenkeel.chaos.application import parse
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.role import NAME
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.experiment.role import NAME
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos import experiment, runner
-from evenkeel.chaos.application import parse
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.faults import catalogue, experiment
 from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab

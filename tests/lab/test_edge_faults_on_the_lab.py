@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos import runner
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.kube.clusters.nodes import pod_filter, timer

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.audit.verdict import Outcome
-from evenkeel.chaos import runner
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
 from evenkeel.lab.lab import Lab
 from tests.chaos.recovery.seen_failing import reasons, seen_failing

@@ -12,8 +12,8 @@ from typer.testing import CliRunner
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Effect
 from evenkeel.base.result.measurement import Measurement, worst_measurement
-from evenkeel.chaos.application import parse
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.cli import fix, prove
 from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.kube.rest import Rest

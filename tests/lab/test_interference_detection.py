@@ -17,7 +17,7 @@ import pytest
 
 from evenkeel.audit.verdict import Outcome
 from evenkeel.base import profile as profiles
-from evenkeel.chaos import runner
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.objects.cluster import Lease

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.chaos.application import parse
 from evenkeel.chaos.checks import single_leader
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.observing.leases import Election, ElectionPoller
-from evenkeel.chaos.observing.poll_history import PollHistory
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.leases import Election, ElectionPoller
+from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 from tests.lab.waiting import wait

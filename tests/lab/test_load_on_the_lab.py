@@ -8,7 +8,7 @@ import pytest
 
 from evenkeel.base.result.loads import Load as Result
 from evenkeel.base.result.loads import LoadMetric
-from evenkeel.chaos import runner as experiments
+from evenkeel.chaos.experiment import runner as experiments
 from evenkeel.chaos.load import runner
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import runner
-from evenkeel.chaos.run import run
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.run import run
 from evenkeel.kube.clusters.systems import NAMESPACE, SystemAccess
 from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.lab.lab import Lab

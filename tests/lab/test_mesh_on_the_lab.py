@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import runner
+from evenkeel.chaos.experiment import runner
 from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError

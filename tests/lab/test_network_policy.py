@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.clients import network_policy
-from evenkeel.chaos.procedure import baseline
+from evenkeel.chaos.clients.probes import network_policy
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.measuring import baseline
 from evenkeel.chaos.result import Result
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab

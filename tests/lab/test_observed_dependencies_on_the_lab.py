@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result import model
-from evenkeel.chaos import runner
-from evenkeel.chaos.dependency_observation import observe_cluster
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.prove.dependency_observation import observe_cluster
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import store
 from tests.lab.example import kubectl

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from evenkeel.chaos.application import parse
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab

@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos import experiment, runner
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.faults import experiment
 from evenkeel.lab.lab import Lab
 from tests.lab import killing
 

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from evenkeel.audit.verdict import Outcome
-from evenkeel.chaos import runner
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.lab.lab import Lab
 from tests.chaos.recovery import seen_failing as seen
 from tests.chaos.recovery.broken import applications

@@ -9,7 +9,7 @@ import pytest
 
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Effect, Matrix, Scenario
-from evenkeel.chaos import runner
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
 from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.kube.objects.pod import Pod

@@ -10,9 +10,9 @@ import pytest
 
 from evenkeel.audit.verdict import Outcome
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos import runner
-from evenkeel.chaos.data import evaluation
-from evenkeel.chaos.procedure import teardown
+from evenkeel.chaos.clients.data import evaluation
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.measuring import teardown
 from evenkeel.chaos.result import Result
 from evenkeel.kube import pod_stream
 from evenkeel.kube.clusters.systems import LABEL

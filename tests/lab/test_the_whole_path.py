@@ -11,8 +11,8 @@ from xml.etree import ElementTree
 
 import pytest
 
+from evenkeel.chaos.experiment.measuring.probing import LIGHT_API_PROBE_INTERVAL_S
 from evenkeel.chaos.faults import catalogue
-from evenkeel.chaos.procedure.measuring import LIGHT_API_PROBE_INTERVAL_S
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab

@@ -10,7 +10,7 @@ import msgspec
 import pytest
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import runner
+from evenkeel.chaos.experiment import runner
 from evenkeel.kube.clusters.systems import NAMESPACE, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.lab import Lab

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.application import parse
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.experiment import runner
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 from tests.lab.waiting import wait

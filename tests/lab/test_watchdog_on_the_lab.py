@@ -13,9 +13,9 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos import runner as experiments
-from evenkeel.chaos.application import parse
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.experiment import runner as experiments
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.lease import LEASE_NAME
 from evenkeel.chaos.safety.run_namespace import NAMESPACE

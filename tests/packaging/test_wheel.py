@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from uv import find_uv_bin
 
-from evenkeel.chaos.prober import inside
-from evenkeel.chaos.prober.inside import build
+from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.inside import build
 from evenkeel.kube.artifacts import products
 from evenkeel.model.software.catalogue import PRODUCTS
 
@@ -113,14 +113,14 @@ def test_installing_from_source_needs_no_compiler(wheel: Path) -> None:
 def test_the_released_wheel_has_the_prober_for_every_architecture(tmp_path: Path) -> None:
     with zipfile.ZipFile(build_wheel(tmp_path, EVENKEEL_BUILD_PROBER="1")) as packed:
         for architecture in inside.architectures():
-            shipped = packed.read(f"evenkeel/chaos/prober/inside/prober.{architecture}")
+            shipped = packed.read(f"evenkeel/chaos/clients/prober/inside/prober.{architecture}")
             assert shipped == inside.binary(architecture).read_bytes()
 
 
 @pytest.mark.nightly(part="standalone")  # it downloads the compiler, which first builds a C library
 def test_an_installation_from_source_builds_the_same_prober_at_first_use(program: Path, project: Path) -> None:
     host = build.host_architecture()
-    code = f"from evenkeel.chaos.prober import inside; print(inside.binary({host!r}))"
+    code = f"from evenkeel.chaos.clients.prober import inside; print(inside.binary({host!r}))"
     variables = {"EVENKEEL_CACHE": str(project / "cache"), "PATH": str(project)}  # neither uv nor pip
     built = Path(check_output(program.with_name("python"), "-c", code, cwd=project, **variables).strip())
     assert built.read_bytes() == inside.binary(host).read_bytes()

@@ -59,7 +59,7 @@ def test_a_whole_experiment_passes(run: watchdog_fixtures.Start, process_log: Pa
     assert runner.wait_for_exit() == 0, runner.output
     assert min(file_limits) > 256
     assert runner.is_cleaned_up()
-    assert "evenkeel.chaos.prober" in process_log.read_text()
+    assert "evenkeel.chaos.clients.prober" in process_log.read_text()
     assert "evenkeel.chaos.safety.watchdog" in process_log.read_text()
 
 

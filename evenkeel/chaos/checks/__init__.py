@@ -1,0 +1,1 @@
+"""Evaluates what was recorded, and decides the verdict."""

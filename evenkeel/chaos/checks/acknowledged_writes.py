@@ -14,8 +14,8 @@ from itertools import accumulate
 import msgspec
 
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.prober.outage import Interval
-from evenkeel.chaos.prober.sample import Sample
+from evenkeel.chaos.clients.prober.outage import Interval
+from evenkeel.chaos.clients.prober.sample import Sample
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety import lease
 from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, NAMESPACE, RUN_LABEL

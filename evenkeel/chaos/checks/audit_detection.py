@@ -11,8 +11,8 @@ import msgspec
 from evenkeel.audit import catalogue, verdict
 from evenkeel.audit.fixtures import fixture_values
 from evenkeel.audit.verdict import Outcome
+from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.profile import Profile
-from evenkeel.chaos.crash import raise_if_crash
 from evenkeel.chaos.result import UNKNOWN, Check, checked
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters import discovery

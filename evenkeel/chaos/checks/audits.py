@@ -23,11 +23,11 @@ from evenkeel.audit.control import Control
 from evenkeel.audit.expect import Finding
 from evenkeel.audit.fixtures import VIEW_FIXTURES, fixture_values
 from evenkeel.audit.suites import READ_ONLY_SUITES
+from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.profile import Profile
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.crash import raise_if_crash
-from evenkeel.chaos.node_replacement import same_pool
+from evenkeel.chaos.history.node_replacement import same_pool
 from evenkeel.chaos.result import UNKNOWN, Check, checked
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube import raw

@@ -9,8 +9,8 @@ from typing import NamedTuple
 import msgspec
 
 from evenkeel.base.result.dependency_outcomes import Recovery, Response
-from evenkeel.chaos.prober.config import LONG_TIMEOUT, Target
-from evenkeel.chaos.prober.sample import FAILURE_MESSAGES, Outcome, Sample
+from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, Target
+from evenkeel.chaos.clients.prober.sample import FAILURE_MESSAGES, Outcome, Sample
 
 MIN_FAILURES = 3  # fewer, or a smaller share, may have another cause
 MIN_FAILED_SHARE = 0.05

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from evenkeel.chaos.observing.observer import Change, StaticPod
-from evenkeel.chaos.observing.poll_history import NEVER, PollHistory
+from evenkeel.chaos.history.observer import Change, StaticPod
+from evenkeel.chaos.history.poll_history import NEVER, PollHistory
 from evenkeel.chaos.result import Check, checked
 from evenkeel.kube.snapshot.views.leases import holder_hostname
 

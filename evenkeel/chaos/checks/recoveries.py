@@ -6,9 +6,9 @@ time. The message then gives the length of the gap and the last error.
 
 from __future__ import annotations
 
+from evenkeel.chaos.clients.prober.outage import RESOLUTION_S
 from evenkeel.chaos.faults.observation import Step
-from evenkeel.chaos.observing.poll_history import MAX_POLL_GAP_S, PollHistory
-from evenkeel.chaos.prober.outage import RESOLUTION_S
+from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, PollHistory
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Verdict
 
 

@@ -6,7 +6,7 @@ renewal, unless the Lease was released (an empty holder). Every change of holder
 
 A leader that is terminated gracefully, or could not renew in time, releases its Lease, and another acquires it within a
 fraction of a second. Polling misses that, so the intermediate versions are fetched from the API server
-(`evenkeel.chaos.observing.leases`). If they are no longer available and the fault terminates leaders gracefully, an
+(`evenkeel.chaos.history.leases`). If they are no longer available and the fault terminates leaders gracefully, an
 early takeover counts as a release, provided that the old holder never holds the Lease again. Otherwise the result is
 unknown.
 
@@ -26,8 +26,8 @@ from collections.abc import Sequence
 from datetime import datetime
 from itertools import groupby, pairwise
 
-from evenkeel.chaos.observing.leases import Election, missed_transitions
-from evenkeel.chaos.observing.poll_history import PollHistory
+from evenkeel.chaos.history.leases import Election, missed_transitions
+from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.result import Check, checked
 from evenkeel.kube.rest import POLL_TIMEOUT_S
 

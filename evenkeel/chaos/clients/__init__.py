@@ -1,1 +1,1 @@
-"""The clients of an application: which requests they send, and the pods that send them from inside the cluster."""
+"""What experiences a fault: probes, Locust, writes to a database, and a test's own functions."""

@@ -1,0 +1,1 @@
+"""The faults, one file each, and the parts that they share."""

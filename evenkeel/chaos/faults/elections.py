@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.observing.observer import LEASES, Change
+from evenkeel.chaos.history.observer import LEASES, Change
 from evenkeel.chaos.safety.preflight import Permission, Refusal
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.snapshot.views.leases import holder_hostname

@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 from pathlib import Path
 
-from evenkeel.chaos.experiment import Experiment, to_yaml
+from evenkeel.chaos.faults.experiment import Experiment, to_yaml
 from evenkeel.chaos.faults.fault import Fault
 
 

@@ -11,9 +11,9 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.experiment import Experiment
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault_checks import FaultCheck
 from evenkeel.chaos.faults.observers import FaultObserver
 from evenkeel.chaos.faults.requirements import Requirements
@@ -43,8 +43,8 @@ class Fault(ABC):
     description.
     """
 
-    id: ClassVar[str]
-    title: ClassVar[str]  # the action, in lower case: "kill a pod"
+    id: str  # a class that sets it is in the catalogue
+    title: str  # the action, in lower case: "kill a pod"
     targets: ClassVar[Mapping[str, str]]  # the values of --target with their meanings; the first is the default
     application_targets: Collection[str] = ()
     """The targets that test the application. A victim of these that has none of its Ready pods is refused."""

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 import msgspec
 
 from evenkeel.base.timing.waiting import attempts, run_concurrently
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, replacements
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import etcd

@@ -7,9 +7,9 @@ from typing import Any, Literal
 
 import msgspec
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import Change
+from evenkeel.chaos.history.observer import Change
 
 
 class Step(msgspec.Struct, frozen=True):

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.observation import Observation, Step
-from evenkeel.chaos.observing.observer import Poller
-from evenkeel.chaos.prober.config import Target
+from evenkeel.chaos.history.observer import Poller
 
 
 @dataclass(frozen=True)

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from evenkeel.base.timing.waiting import run_concurrently
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_dns, replacements
 from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.faults.observers import FaultObserver, Poll, Steps
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import pod_poller
+from evenkeel.chaos.history.observer import pod_poller
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource_path

@@ -9,9 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from urllib.parse import urlencode
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.probes.api_server import api_target
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.victim import NoVictimError
-from evenkeel.chaos.prober.config import Target
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.kube.rest import RestError, resource_path
 
@@ -73,7 +74,7 @@ def dns_targets(context: ExperimentContext, node: str = "") -> list[Target]:
         return []
     path = f"{path}?{urlencode(DIAL_QUERY)}"
     interval_s = context.cluster.costly_probe_interval_s
-    return [context.api_target(path, name="names", kind="dns", reuse=True, interval_s=interval_s)]
+    return [api_target(context, path, name="names", kind="dns", reuse=True, interval_s=interval_s)]
 
 
 def _dial_path(context: ExperimentContext, node: str) -> str:

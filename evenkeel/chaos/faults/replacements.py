@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from evenkeel.chaos.faults.observation import Observation, Step
-from evenkeel.chaos.observing.observer import PODS, AppPod, Change, pod_poller_name
+from evenkeel.chaos.history.observer import PODS, AppPod, Change, pod_poller_name
 
 POD_NOT_READY_EVENT = "pod-not-ready"
 REPLACEMENT_CREATED_EVENT = "replacement-created"

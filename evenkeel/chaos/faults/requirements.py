@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Set
 from dataclasses import dataclass, field
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.kube.clusters.cluster import Capability

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, all_changed
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import PODS, STATIC_PODS, AppPod, StaticPod
+from evenkeel.chaos.history.observer import PODS, STATIC_PODS, AppPod, StaticPod
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import ContainerStatus
 

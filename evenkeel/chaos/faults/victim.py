@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.edges import ResolvedEdge
+from evenkeel.chaos.context.edges import ResolvedEdge
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
 

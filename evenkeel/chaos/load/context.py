@@ -12,10 +12,13 @@ from typing import Any
 import urllib3
 from msgspec.structs import replace
 
+from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.profile import Profile
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import run
-from evenkeel.chaos.crash import raise_if_crash
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import run
+from evenkeel.chaos.experiment.runner import find_experiment
+from evenkeel.chaos.experiment.steps.preparation import NotStartedError
 from evenkeel.chaos.faults import catalogue as faults
 from evenkeel.chaos.load import manifests
 from evenkeel.chaos.load.apply import Applier
@@ -23,11 +26,8 @@ from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineM
 from evenkeel.chaos.load.sampler import Sampler, Workload, sample_workload
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
 from evenkeel.chaos.load.traffic import LocustProcess, Traffic, stop_traffic
-from evenkeel.chaos.procedure.preparation import NotStartedError
-from evenkeel.chaos.runner import find_experiment
 from evenkeel.chaos.safety.rollback import Rollback, rollback
-from evenkeel.chaos.safety_session import SafetySession
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, resource_path
 
@@ -141,7 +141,7 @@ class LoadContext:
 
         Raises:
             LoadTestError: A preflight check failed, or the traffic ended before the fault.
-            Exception: Any other error of `evenkeel.chaos.run.injected`.
+            Exception: Any other error of `evenkeel.chaos.experiment.run.injected`.
         """
         experiment, fault = find_experiment(fault_id, target)
         settings = replace(self.settings, app=f"{self.namespace}/{deployment}")

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from evenkeel.base.result.loads import Generator
+from evenkeel.chaos.clients.traffic.recording import MAX_CPU_CORES, MAX_SATURATED_TIME_FRACTION, MAX_TIMER_LAG_S
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
-from evenkeel.chaos.traffic.recording import MAX_CPU_CORES, MAX_SATURATED_TIME_FRACTION, MAX_TIMER_LAG_S
 
 MAX_UNSENT_S = 1.0
 """The seconds of peak load that may be missing, because a second counts in full for users that started within it."""

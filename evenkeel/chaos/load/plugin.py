@@ -17,7 +17,7 @@ from evenkeel.audit.plugin import get_session
 if TYPE_CHECKING:
     from evenkeel.audit.expect import Expect
     from evenkeel.base.result.loads import Load as Result
-    from evenkeel.chaos.settings import Settings
+    from evenkeel.chaos.context.settings import Settings
 
 RESULT_PROPERTY_NAME = "evenkeel.load"
 

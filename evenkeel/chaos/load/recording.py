@@ -8,12 +8,12 @@ from itertools import pairwise
 
 import msgspec
 
+from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.load import generator
 from evenkeel.chaos.load.sampler import WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 from evenkeel.chaos.load.traffic import Traffic
-from evenkeel.chaos.observing.poll_history import PollHistory
 
 MAX_UNRECORDED_TRAFFIC_S = 2  # seconds that may be missing, because the first and the last are incomplete
 MAX_SAMPLING_GAP_S = 5.0  # between two samples; on a lab that was not overloaded they were at most 1.4 s apart

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import msgspec
 
+from evenkeel.base import progress
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.loads import Load as Result
@@ -17,7 +18,13 @@ from evenkeel.base.result.loads import LoadEvent, LoadMetric
 from evenkeel.base.result.model import NEEDS_CLUSTER
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import access, progress, safety_session, starvation
+from evenkeel.chaos.checks import starvation
+from evenkeel.chaos.clients import access
+from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
+from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
+from evenkeel.chaos.clients.traffic.objectives import ObjectiveError
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.steps.preparation import not_permitted
 from evenkeel.chaos.load import catalogue, own_traffic
 from evenkeel.chaos.load.catalogue import UsageError
 from evenkeel.chaos.load.context import SERVICE_UNDER_TEST, LoadContext, NotApplicableError, node_port_url
@@ -27,9 +34,8 @@ from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, LoadScenario
 from evenkeel.chaos.load.series import to_series
 from evenkeel.chaos.load.traffic import TrafficError
-from evenkeel.chaos.procedure.preparation import not_permitted
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, UNKNOWN, timestamp
-from evenkeel.chaos.safety import preflight, run_namespace
+from evenkeel.chaos.safety import preflight, run_namespace, safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.guarded import GuardedRest, guarded
 from evenkeel.chaos.safety.journal import JournalError
@@ -37,10 +43,6 @@ from evenkeel.chaos.safety.lease import LeaseBusyError
 from evenkeel.chaos.safety.preflight import Permission, RefusedError
 from evenkeel.chaos.safety.rollback import RollbackError, rollback, rollback_action
 from evenkeel.chaos.safety.state import state_directory
-from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.traffic import preflight as traffic_preflight
-from evenkeel.chaos.traffic.locustfile import LocustfileError
-from evenkeel.chaos.traffic.objectives import ObjectiveError
 from evenkeel.kube import managed_namespace
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.base import Object

@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.context import is_rolling_out
+from evenkeel.chaos.context.experiment_context import is_rolling_out
 from evenkeel.chaos.faults.pods.revisions import replicas_by_revision
 from evenkeel.kube.objects.networking import EndpointSlice
 from evenkeel.kube.objects.pod import Pod

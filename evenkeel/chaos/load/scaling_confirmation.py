@@ -5,11 +5,11 @@ from __future__ import annotations
 import logging
 import time
 
+from evenkeel.chaos.context.monitoring import named_url, prometheus_for
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.sampler import Workload
-from evenkeel.chaos.monitoring import named_url, prometheus_for
 from evenkeel.kube.prometheus.client import PrometheusError
 from evenkeel.kube.prometheus.ready_pods import ready_pods
 from evenkeel.kube.prometheus.series import Series

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from evenkeel.base.result.matrix import Cell, Row
 from evenkeel.base.result.measurement import Agreement, Measurement, worst_measurement
 from evenkeel.base.result.plan import Subject
-from evenkeel.chaos.conclusion.verdict import with_checks
+from evenkeel.chaos.checks.verdict import with_checks
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report import matrix
 

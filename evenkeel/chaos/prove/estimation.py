@@ -13,10 +13,10 @@ from evenkeel.base.profile import measurements
 from evenkeel.base.result.dependencies import Edge, Observations
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery
 from evenkeel.base.result.matrix import Matrix
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.prove.survey import find_calls, survey
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.usage import RecordedUsage
 from evenkeel.kube.snapshot.views.workloads import all_workloads

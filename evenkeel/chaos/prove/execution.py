@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from evenkeel.base.result.plan import WeaknessKind
-from evenkeel.chaos import run
-from evenkeel.chaos.conclusion.verdict import with_checks
+from evenkeel.chaos.checks.verdict import with_checks
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import run
 from evenkeel.chaos.prove import durations, experiments, health, peak_load, weaknesses
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.replanning import Replanner
 from evenkeel.chaos.result import Result
-from evenkeel.chaos.settings import Settings
 
 
 def run_fault(

@@ -9,13 +9,13 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.chaos import aimed, runner
-from evenkeel.chaos.experiment import Experiment
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.prove import durations
+from evenkeel.chaos.prove import aimed, durations
 from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S
 from evenkeel.chaos.prove.model import Application, PlannedFault
-from evenkeel.chaos.settings import Settings
 
 CALL_EXPERIMENT = "dependency-block"
 MAX_PROBED_SERVICES = 30  # each has up to two routes, and a probe pod has at most 64 targets

@@ -20,12 +20,12 @@ from evenkeel.base.result.measurement import (
 )
 from evenkeel.base.result.plan import Omission, Subject, Tested, Untested, Weakness
 from evenkeel.base.result.probe_summary import bare_reason
-from evenkeel.chaos.conclusion.verdict import with_checks
+from evenkeel.chaos.checks.verdict import with_checks
+from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove import comparison, weaknesses
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.result import FAIL, PASS, Check, Result, Verdict
-from evenkeel.chaos.traffic import outages
 from evenkeel.report.plan import describe_weakness
 
 

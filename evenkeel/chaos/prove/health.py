@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from evenkeel.base import progress
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import application, progress
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.procedure import consent
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.steps import consent
 from evenkeel.chaos.safety.blast_radius import Footprint, read_affected
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest, resource_path
 

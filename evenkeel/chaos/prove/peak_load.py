@@ -13,17 +13,18 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from evenkeel.base import progress
 from evenkeel.base.profile.fields import MAX_LOCUST_USERS, Traffic
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.measurement import LOAD_CHECK
 from evenkeel.base.result.model import parse_timestamp
-from evenkeel.chaos import interrupt, progress
-from evenkeel.chaos.monitoring import prometheus_for
+from evenkeel.chaos.clients.traffic import locustfile
+from evenkeel.chaos.context.monitoring import prometheus_for
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove.estimation import Estimates
 from evenkeel.chaos.prove.model import PlannedFault
 from evenkeel.chaos.result import NOT_APPLICABLE, PASS, UNKNOWN, Check, Result
-from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.traffic import locustfile
+from evenkeel.chaos.safety import interrupt
 from evenkeel.kube.objects.metrics import PodMetrics
 from evenkeel.kube.prometheus.client import PrometheusError
 from evenkeel.kube.snapshot import cpu_usage

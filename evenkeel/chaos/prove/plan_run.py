@@ -9,21 +9,22 @@ from textwrap import shorten
 
 from msgspec.structs import replace
 
+from evenkeel.base import progress
 from evenkeel.base.result.dependencies import Observations
 from evenkeel.base.result.plan import Omission, Subject, Untested
 from evenkeel.base.result.probe_summary import bare_reason
-from evenkeel.chaos import interrupt, progress
-from evenkeel.chaos.clients import user_probes
-from evenkeel.chaos.dependency_observation import observe_cluster
-from evenkeel.chaos.monitoring import prometheus_for
+from evenkeel.chaos.clients.probes import user_probes
+from evenkeel.chaos.context.monitoring import prometheus_for
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove import estimation, execution, experiments, health, peak_load, recording
+from evenkeel.chaos.prove.dependency_observation import observe_cluster
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import Plan, PlannedFault
 from evenkeel.chaos.prove.replanning import Replanner
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.prove.urgency import current_results
 from evenkeel.chaos.result import FAIL, PASS, Result
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.safety import interrupt
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.snapshot import cpu_usage
 from evenkeel.kube.snapshot.snapshot import Snapshot

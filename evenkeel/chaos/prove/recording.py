@@ -9,7 +9,7 @@ import msgspec
 from evenkeel.audit.header import profile_header
 from evenkeel.base.result import model
 from evenkeel.base.result.plan import Tested
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.report import origin, runs
 from evenkeel.report.writer import Header, RunWriter

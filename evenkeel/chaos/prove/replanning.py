@@ -8,12 +8,12 @@ from collections.abc import Collection, Iterable, Sequence
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Subject, Tested
-from evenkeel.chaos import runner
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove import experiments
 from evenkeel.chaos.prove.model import Aim, Application, Plan, PlannedFault
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.urgency import current_results
-from evenkeel.chaos.settings import Settings
 
 _DEPEND_ON_PLACEMENT = (Scenario.NODE, Scenario.ZONE, Scenario.CONTROL_PLANE, Scenario.DRAIN)
 

@@ -9,11 +9,11 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Matrix, Row, Scenario
 from evenkeel.base.result.plan import Subject
-from evenkeel.chaos.procedure.preparation import BASE_PERMISSIONS
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.experiment.steps.preparation import BASE_PERMISSIONS
 from evenkeel.chaos.prove.model import Application
-from evenkeel.chaos.runner import UsageError
 from evenkeel.chaos.safety import blast_radius, preflight
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.rest import Rest
 
 NAMESPACED_COLUMNS = frozenset(scenario.label for scenario in Scenario if scenario.traits.hits_one_workload)

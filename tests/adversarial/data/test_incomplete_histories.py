@@ -9,8 +9,8 @@ import msgspec
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.data.evaluation import evaluate, explain, verdict
-from evenkeel.chaos.data.history import HistoryError, Outcome, WriteRecord
+from evenkeel.chaos.clients.data.evaluation import evaluate, explain, verdict
+from evenkeel.chaos.clients.data.history import HistoryError, Outcome, WriteRecord
 from tests.chaos.data.histories import SECOND, acknowledged, history, stored, writes
 
 

@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.data import readback
-from evenkeel.chaos.data.evaluation import DUPLICATED, LOST, evaluate, explain, verdict
-from evenkeel.chaos.data.writer import Writer
+from evenkeel.chaos.clients.data import readback
+from evenkeel.chaos.clients.data.evaluation import DUPLICATED, LOST, evaluate, explain, verdict
+from evenkeel.chaos.clients.data.writer import Writer
 from tests.chaos.data import servers
 from tests.chaos.data.checking import RATE, wait_for_writes
 from tests.chaos.data.servers import Server

@@ -11,9 +11,9 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from evenkeel.chaos.prober.prober import Prober
-from evenkeel.chaos.procedure import measuring
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.measuring import probing
 from tests.chaos.conftest import api as api
 from tests.chaos.conftest import quick as quick
 from tests.chaos.conftest import settings as settings
@@ -36,7 +36,7 @@ class _TrackedProber(Prober):
 @pytest.fixture(autouse=True)
 def track_prober(monkeypatch: pytest.MonkeyPatch) -> None:
     """Record the experiment's prober for `current_prober`."""
-    monkeypatch.setattr(measuring, "Prober", _TrackedProber)
+    monkeypatch.setattr(probing, "Prober", _TrackedProber)
 
 
 def current_prober() -> Prober:

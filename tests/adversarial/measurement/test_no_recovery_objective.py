@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from evenkeel.chaos import runner
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.pods.pod_kill import PodKill
-from evenkeel.chaos.settings import Settings
 
 pytestmark = pytest.mark.integration(waits=True)
 

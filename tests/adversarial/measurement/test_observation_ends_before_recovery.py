@@ -6,13 +6,13 @@ import signal
 
 import pytest
 
-from evenkeel.chaos import runner
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.observation import Step
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods.pod_kill import PodKill
-from evenkeel.chaos.observing.observer import PODS
+from evenkeel.chaos.history.observer import PODS
 from evenkeel.chaos.result import parse_timestamp
-from evenkeel.chaos.settings import Settings
 from tests.adversarial.measurement.conftest import OnInjection, signal_prober
 
 pytestmark = pytest.mark.timed

@@ -6,8 +6,8 @@ import signal
 
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from tests.adversarial.measurement.conftest import OnInjection, signal_prober
 from tests.chaos.fake_api import FakeApi
 

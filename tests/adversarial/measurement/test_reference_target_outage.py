@@ -6,8 +6,8 @@ import threading
 
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.kube.clusters.cluster import ExternalUrls
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.adversarial.measurement.conftest import OnInjection

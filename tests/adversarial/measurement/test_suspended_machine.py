@@ -7,10 +7,10 @@ import time
 import msgspec
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.prober.prober import Prober
-from evenkeel.chaos.prober.sample import Recording, suspended_s
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.clients.prober.sample import Recording, suspended_s
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 
 pytestmark = pytest.mark.integration(waits=True)
 

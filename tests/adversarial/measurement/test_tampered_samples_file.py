@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.prober.config import Config, Target
-from evenkeel.chaos.prober.prober import Prober
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from tests.adversarial.measurement.conftest import OnInjection, current_prober
 from tests.chaos.fake_api import FakeApi
 

@@ -7,8 +7,8 @@ import threading
 import msgspec
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from tests.adversarial.measurement.conftest import OnInjection
 from tests.chaos.prober.local_server import LocalServer
 

@@ -8,10 +8,10 @@ import time
 
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.prober.prober import Prober
-from evenkeel.chaos.procedure import baseline
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.measuring import baseline
 from tests.chaos.fake_api import PODS, FakeApi
 from tests.chaos.prober.local_server import LocalServer
 
@@ -48,7 +48,7 @@ def test_unmeasured_baseline_prevents_the_injection(
         os.kill(prober.pid, signum)
 
     monkeypatch.setattr(Prober, "start", start_and_stop)
-    monkeypatch.setattr("evenkeel.chaos.prober.prober.STOP_TIMEOUT_S", 0.2)
+    monkeypatch.setattr("evenkeel.chaos.clients.prober.prober.STOP_TIMEOUT_S", 0.2)
     monkeypatch.setattr(baseline, "TIMEOUT_S", 2.0)
     result = runner.run("pod-kill", settings)
     assert result.verdict == "unknown", result.reason

@@ -6,9 +6,9 @@ import time
 
 import pytest
 
-from evenkeel.chaos import runner
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import parse_timestamp
-from evenkeel.chaos.settings import Settings
 from tests.adversarial.measurement.conftest import OnInjection
 from tests.chaos.fake_api import FakeApi
 

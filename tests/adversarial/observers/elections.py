@@ -7,8 +7,8 @@ from collections.abc import Sequence
 import msgspec
 
 from evenkeel.chaos.checks import single_leader
-from evenkeel.chaos.observing.leases import Election
-from evenkeel.chaos.observing.poll_history import PollHistory
+from evenkeel.chaos.history.leases import Election
+from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.result import Check
 
 INJECTED = 5.0

@@ -11,9 +11,9 @@ import msgspec
 import pytest
 
 from evenkeel.base import profile as profiles
-from evenkeel.chaos.corroboration import corroborate
-from evenkeel.chaos.experiment_run import ExperimentRun
-from evenkeel.chaos.observing.poll_history import NEVER
+from evenkeel.chaos.experiment.conclusion import corroborate
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import Check, Corroboration
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.prometheus.client import ClockOffset

@@ -5,14 +5,14 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any, cast
 
-from evenkeel.chaos.conclusion import observations
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.experiment_run import ExperimentRun
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.experiment.conclusion import observations
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.cluster.several_at_once import ROLLING_TARGET, SeveralAtOnce
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import NODES, Change
-from evenkeel.chaos.observing.poll_history import PollHistory
+from evenkeel.chaos.history.observer import NODES, Change
+from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.result import Check
 
 ALL_POLL_TIMES = tuple(n / 2 for n in range(100))

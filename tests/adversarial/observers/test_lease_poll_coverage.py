@@ -10,10 +10,10 @@ from typing import Any
 
 import pytest
 
-from evenkeel.chaos.application import parse
 from evenkeel.chaos.checks import single_leader
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.observing.observer import LEASES, Observer
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.observer import LEASES, Observer
 from evenkeel.kube.clusters import open_cluster
 from evenkeel.kube.objects.pod import LabelSelector
 from evenkeel.kube.rest import Rest

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from evenkeel.chaos.checks import recoveries
 from evenkeel.chaos.faults.observation import Step
-from evenkeel.chaos.observing.poll_history import PollHistory
+from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.result import Check
 
 ERROR = "GET /api/v1/namespaces/reference/pods: no answer"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.chaos.checks import coupled_restarts
-from evenkeel.chaos.observing.poll_history import PollHistory
+from evenkeel.chaos.history.poll_history import PollHistory
 
 
 def test_coupled_restarts_are_unknown_without_a_poll_before_the_fault() -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.audit.expect import Expect
-from evenkeel.chaos.evaluation import evaluate
+from evenkeel.chaos.checks.evaluation import evaluate
 from evenkeel.chaos.result import Check, Result, Target
 
 

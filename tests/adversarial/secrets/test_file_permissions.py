@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from evenkeel.chaos.prober.config import Config, Target
-from evenkeel.chaos.prober.prober import Prober
+from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.cli.report import app
 from evenkeel.cli.suite_runner import audit
 from evenkeel.kube.snapshot import manifests, saved

@@ -9,8 +9,8 @@ import msgspec
 import pytest
 
 from evenkeel.base.confidentiality import redact
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import runner
-from evenkeel.chaos.settings import Settings
 from evenkeel.cli.suite_runner import audit
 from tests.chaos.load.conftest import service, settings, simulated  # noqa: F401 - fixtures
 from tests.chaos.load.simulated import SimulatedCluster

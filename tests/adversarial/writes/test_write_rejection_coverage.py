@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from evenkeel.base.profile import Profile
-from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.chaos.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 
 
 def injection_record(until: float) -> InjectionRecord:

@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 
 from evenkeel.chaos.checks import acknowledged_writes
-from evenkeel.chaos.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.run_namespace import RUN_LABEL
 from evenkeel.kube.rest import Rest, RestError

@@ -11,11 +11,11 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.clients import client as clients
-from evenkeel.chaos.clients import placements, routes
-from evenkeel.chaos.clients.client import Client
-from evenkeel.chaos.conclusion.in_cluster import mark_incomplete, worst_result
-from evenkeel.chaos.prober.sample import read, write_recording
+from evenkeel.chaos.clients.prober.sample import read, write_recording
+from evenkeel.chaos.clients.probes import client as clients
+from evenkeel.chaos.clients.probes import placements, routes
+from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.experiment.conclusion.in_cluster import mark_incomplete, worst_result
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Target
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest

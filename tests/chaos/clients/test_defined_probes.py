@@ -20,13 +20,13 @@ from msgspec.structs import replace
 from evenkeel.audit.header import profile_header
 from evenkeel.base import profile
 from evenkeel.base.result.probe_summary import REACHABLE_ONLY
-from evenkeel.chaos import runner
-from evenkeel.chaos.clients import health
-from evenkeel.chaos.prober.config import Target
-from evenkeel.chaos.procedure import clients
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.probes import health
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.measuring import clients
+from evenkeel.chaos.experiment.run import run
 from evenkeel.chaos.result import Result, parse_timestamp
-from evenkeel.chaos.run import run
-from evenkeel.chaos.settings import Settings
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.report import origin

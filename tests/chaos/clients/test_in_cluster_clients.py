@@ -15,13 +15,14 @@ from urllib.parse import urlsplit
 import msgspec
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.clients import client
-from evenkeel.chaos.prober.inside import build
-from evenkeel.chaos.prober.sample import read
-from evenkeel.chaos.procedure import baseline, preparation
+from evenkeel.chaos.clients.prober.inside import build
+from evenkeel.chaos.clients.prober.sample import read
+from evenkeel.chaos.clients.probes import client
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.measuring import baseline
+from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.result import Check, Result, Target
-from evenkeel.chaos.settings import Settings
 from tests.chaos.fake_api import OWN_PODS, PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service
 from tests.chaos.run_process import Run

@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import Protocol
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.data import evaluation, history, readback
-from evenkeel.chaos.data.evaluation import WriteSummary
-from evenkeel.chaos.data.history import Outcome, WriteRecord
-from evenkeel.chaos.data.writer import Writer
+from evenkeel.chaos.clients.data import evaluation, history, readback
+from evenkeel.chaos.clients.data.evaluation import WriteSummary
+from evenkeel.chaos.clients.data.history import Outcome, WriteRecord
+from evenkeel.chaos.clients.data.writer import Writer
 from tests.chaos.data.servers import TIMEOUT_S, Link
 
 RATE = 400.0  # so that a test is short

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from evenkeel.chaos.data.history import (
+from evenkeel.chaos.clients.data.history import (
     Header,
     Outcome,
     ReadBackEnd,

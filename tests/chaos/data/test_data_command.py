@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
-from evenkeel.chaos.data import catalogue
-from evenkeel.chaos.data.catalogue import find
-from evenkeel.chaos.data.system import DataError, display_url
+from evenkeel.chaos.clients.data import catalogue
+from evenkeel.chaos.clients.data.catalogue import find
+from evenkeel.chaos.clients.data.system import DataError, display_url
 from evenkeel.cli.main import build_app
 from tests.chaos.data import servers
 from tests.chaos.data.histories import acknowledged, history, stored

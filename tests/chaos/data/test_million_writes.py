@@ -9,8 +9,8 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.data import evaluation, readback
-from evenkeel.chaos.data.writer import Writer
+from evenkeel.chaos.clients.data import evaluation, readback
+from evenkeel.chaos.clients.data.writer import Writer
 from tests.chaos.data import servers
 from tests.chaos.data.servers import TIMEOUT_S, Server
 

@@ -10,8 +10,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.data import evaluation
-from evenkeel.chaos.data.evaluation import (
+from evenkeel.chaos.clients.data import evaluation
+from evenkeel.chaos.clients.data.evaluation import (
     DUPLICATED,
     LOST,
     OUT_OF_ORDER,
@@ -21,7 +21,7 @@ from evenkeel.chaos.data.evaluation import (
     explain,
     verdict,
 )
-from evenkeel.chaos.data.history import Outcome
+from evenkeel.chaos.clients.data.history import Outcome
 from tests.chaos.data.histories import acknowledged, history, stored, writes
 
 OK = Outcome.ACKNOWLEDGED

@@ -9,7 +9,7 @@ from typing import Any, cast
 import msgspec
 import pytest
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_files
 from evenkeel.chaos.faults.etcd import member_replacement, members
 from evenkeel.chaos.faults.etcd.etcd_full import EtcdFull, free_space

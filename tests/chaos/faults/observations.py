@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from types import SimpleNamespace
 from typing import Any, cast
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import recovery_steps
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import Change
+from evenkeel.chaos.history.observer import Change
 
 CONTROL_PLANE_NODE = Victim(kind="Node", name="master-1", nodes=("master-1",))
 CONTEXT = cast(

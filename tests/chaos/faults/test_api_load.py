@@ -7,11 +7,12 @@ from typing import Any
 
 import pytest
 
-from evenkeel.chaos import runner
-from evenkeel.chaos.custom import Custom
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.measuring import probing
+from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults import catalogue
-from evenkeel.chaos.procedure import measuring, preparation
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.faults.files.custom import Custom
 
 CONTROL_PLANE_PACKAGES = ("control_plane", "etcd")
 OTHER_CONTROL_PLANE_FAULTS = ("F-09", "F-17", "F-20", "F-22", "F-29", "F-30")
@@ -27,7 +28,7 @@ def is_about_the_control_plane(fault_id: str, target: str) -> bool:
 
 def api_probes_per_second(settings: Settings, fault_id: str, target: str) -> float:
     experiment, fault = runner.find_experiment(fault_id, target)
-    probed = measuring.targets(preparation.open_run(experiment, settings, fault))
+    probed = probing.targets(preparation.open_run(experiment, settings, fault))
     return sum(1 / each.interval_s for each in probed if each.kind.startswith("api-"))
 
 

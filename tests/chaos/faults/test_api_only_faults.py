@@ -7,9 +7,9 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from evenkeel.chaos import experiment, runner
-from evenkeel.chaos.faults import catalogue
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.faults import catalogue, experiment
 from tests.chaos.fake_api import PODS, FakeApi, kube_proxy
 
 pytestmark = pytest.mark.integration(waits=True)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.chaos import run, runner
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import run, runner
+from evenkeel.chaos.experiment.steps import consent, injection, preparation
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.procedure import consent, injection, preparation
-from evenkeel.chaos.settings import Settings
 from tests.chaos.fake_api import FakeApi
 
 APPLICATION_FAULTS = [

@@ -8,12 +8,12 @@ from typing import cast
 import pytest
 
 from evenkeel.base import profile
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault_checks import check_after_rollback
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.network.bad_link import IMPAIRMENTS, BadLink
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.chaos.prober.sample import Outcome, Sample
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE
 
 CONTEXT = cast(ExperimentContext, None)

@@ -7,11 +7,11 @@ from typing import Any, cast
 
 import pytest
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.network.balancer_kill import BalancerKill
 from evenkeel.chaos.faults.observers import has_recovered, recovery_steps
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.observing.observer import Change
+from evenkeel.chaos.history.observer import Change
 from evenkeel.chaos.safety.rollback import resolve
 from evenkeel.kube.clusters.cluster import Balancer, Cluster
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of, required_steps

@@ -7,11 +7,11 @@ from typing import Any, cast
 
 import pytest
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.faults.nodes.clock_skew import SKEW_BY_TARGET, ClockSkew, check_no_takeover
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import Change
+from evenkeel.chaos.history.observer import Change
 from evenkeel.chaos.safety.rollback import resolve
 from evenkeel.kube.clusters.cluster import Cluster
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of

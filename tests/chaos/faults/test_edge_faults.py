@@ -8,15 +8,16 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.model import Bucket, Window
-from evenkeel.chaos import edges, runner
-from evenkeel.chaos.conclusion import dependencies
-from evenkeel.chaos.edges import EdgeObservation
-from evenkeel.chaos.experiment_run import ExperimentRun
+from evenkeel.chaos.clients.prober.sample import Recording
+from evenkeel.chaos.context import edges
+from evenkeel.chaos.context.edges import EdgeObservation
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.conclusion import dependencies
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.steps import consent, injection, preparation
 from evenkeel.chaos.faults.victim import NoVictimError
-from evenkeel.chaos.prober.sample import Recording
-from evenkeel.chaos.procedure import consent, injection, preparation
 from evenkeel.chaos.result import Result, Target, Verdict
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.clusters.nodes.pod_filter import Destination
 from tests.chaos.fake_api import PODS, FakeApi
 from tests.chaos.test_caller_behavior import PROBE, Caller, during, probed

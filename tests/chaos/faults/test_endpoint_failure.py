@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.base import profile
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.network.endpoint_failure import (
     FAILURE_DURATION_S,
     RESPONDING_PODS_OBSERVATION_KEY,
@@ -13,9 +15,7 @@ from evenkeel.chaos.faults.network.endpoint_failure import (
     filter_script,
 )
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.chaos.observing.observer import Change
-from evenkeel.chaos.prober.sample import Outcome, Sample
+from evenkeel.chaos.history.observer import Change
 from tests.chaos.faults.observations import observation_of, required_steps
 
 VICTIM = Victim(kind="Pod", name="web-1", namespace="shop", target="refuses")

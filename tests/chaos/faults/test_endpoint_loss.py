@@ -8,7 +8,7 @@ from evenkeel.chaos.faults.pods import endpoints
 from evenkeel.chaos.faults.pods.endpoint_loss import EndpointLoss
 from evenkeel.chaos.faults.pods.endpoints import SERVICE_OBSERVATION_KEY, ServicePoll
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import Change
+from evenkeel.chaos.history.observer import Change
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from tests.chaos.faults.observations import observation_of, required_steps
 

@@ -22,7 +22,7 @@ from evenkeel.chaos.faults.etcd.etcd_member_kill import EtcdMemberKill
 from evenkeel.chaos.faults.etcd.etcd_member_loss import EtcdMemberLoss
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import EtcdQuorumLoss
 from evenkeel.chaos.faults.etcd.etcd_restore import EtcdRestore
-from evenkeel.chaos.observing.observer import Change
+from evenkeel.chaos.history.observer import Change
 from evenkeel.kube.clusters.cluster import ClusterError
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of
 

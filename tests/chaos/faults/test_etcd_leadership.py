@@ -7,7 +7,7 @@ from typing import Any, cast
 
 import pytest
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
 
 

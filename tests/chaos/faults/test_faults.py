@@ -12,7 +12,7 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.observers import has_recovered
 from evenkeel.chaos.faults.pods.pod_kill import PodKill
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import AppPod, StaticPod
+from evenkeel.chaos.history.observer import AppPod, StaticPod
 from tests.chaos.faults.observations import change, observation_of, observed_steps, required_steps
 
 CONTROL_PLANE_NODE = Victim(kind="Node", name="master-1", nodes=("master-1",), leader_of=("kube-scheduler",))

@@ -10,14 +10,14 @@ from typing import Any, cast
 import msgspec
 import pytest
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_deletion, pod_dns
 from evenkeel.chaos.faults.network.coredns_kill import SELECTOR, CorednsKill
 from evenkeel.chaos.faults.nodes import kubelet_stop
 from evenkeel.chaos.faults.nodes.kubelet_stop import KubeletStop
 from evenkeel.chaos.faults.observers import probe_targets
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.observing.observer import AppPod
+from evenkeel.chaos.history.observer import AppPod
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError

@@ -10,12 +10,12 @@ from typing import Any
 import pytest
 
 from evenkeel.base.profile import Profile
-from evenkeel.chaos.application import Application
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.labelled_system import TARGET
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.systems import stateful
 from evenkeel.chaos.faults.systems.members_kill import MembersKill
-from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.chaos.labelled_system import TARGET
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest, resource_path
 from tests import apiserver

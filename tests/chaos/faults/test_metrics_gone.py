@@ -8,7 +8,7 @@ from typing import Any, cast
 import msgspec
 import pytest
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.observers import has_recovered, recovery_steps
 from evenkeel.chaos.faults.pods import autoscaled, metrics_gone
 from evenkeel.chaos.faults.pods.autoscaled import ScalingState
@@ -20,7 +20,7 @@ from evenkeel.chaos.faults.pods.metrics_gone import (
     check_nothing_changed,
 )
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.observing.observer import Change
+from evenkeel.chaos.history.observer import Change
 from evenkeel.chaos.safety.rollback import RollbackError
 from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError

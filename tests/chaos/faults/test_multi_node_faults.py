@@ -8,14 +8,14 @@ from typing import Any, cast
 import msgspec
 import pytest
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.cluster import several_at_once
 from evenkeel.chaos.faults.cluster.several_at_once import SeveralAtOnce, one_at_a_time
 from evenkeel.chaos.faults.cluster.whole_cluster_power_cut import DNS_POLLER_NAME, WholeClusterPowerCut
 from evenkeel.chaos.faults.elections import ELECTED_COMPONENTS
 from evenkeel.chaos.faults.observers import has_recovered, pollers, recovery_steps
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.observing.observer import AppPod, Change
+from evenkeel.chaos.history.observer import AppPod, Change
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod

@@ -9,7 +9,7 @@ from typing import Any, cast
 import msgspec
 import pytest
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.nodes import eviction
 from evenkeel.chaos.faults.nodes.node_drain import NodeDrain
 from evenkeel.chaos.faults.victim import Victim

@@ -19,7 +19,7 @@ from evenkeel.chaos.faults.replacements import (
     REPLICAS_RESTORED_EVENT,
 )
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import AppPod, Change
+from evenkeel.chaos.history.observer import AppPod, Change
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, change, observation_of, observed_steps, required_steps
 
 WORKER = Victim(kind="Node", name="worker-1", nodes=("worker-1",), replicas=2)

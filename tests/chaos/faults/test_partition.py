@@ -8,14 +8,14 @@ from typing import cast
 
 import pytest
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.etcd.etcd import Leadership
 from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.faults.network.partition import LINK_VICTIM_KIND, Partition
 from evenkeel.chaos.faults.observers import has_recovered, recovery_steps
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.observing.observer import AppPod
+from evenkeel.chaos.history.observer import AppPod
 from evenkeel.chaos.safety.rollback import resolve
 from evenkeel.kube.clusters.cluster import Cluster, Direction, Node
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, change, observation_of, required_steps

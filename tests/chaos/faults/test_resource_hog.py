@@ -11,7 +11,7 @@ from typing import Any, cast
 import msgspec
 import pytest
 
-from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.faults.nodes import inodes, neighbours
 from evenkeel.chaos.faults.nodes.neighbours import Neighbour
 from evenkeel.chaos.faults.nodes.resource_hog import (

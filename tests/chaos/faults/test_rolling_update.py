@@ -9,17 +9,17 @@ from typing import Any, cast
 import msgspec
 import pytest
 
-from evenkeel.chaos.application import parse
-from evenkeel.chaos.conclusion.observations import fault_checks
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.experiment_run import ExperimentRun
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.experiment.conclusion.observations import fault_checks
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observers import has_recovered
 from evenkeel.chaos.faults.pods import revisions
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION, RolloutState
 from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import Change
+from evenkeel.chaos.history.observer import Change
 from evenkeel.chaos.safety.rollback import RollbackError
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.workload import Deployment

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.chaos.context import is_rolling_out
+from evenkeel.chaos.context.experiment_context import is_rolling_out
 from evenkeel.kube.objects.base import Metadata
 from evenkeel.kube.objects.workload import Deployment, DeploymentSpec, WorkloadStatus
 

@@ -12,7 +12,7 @@ from evenkeel.chaos.faults.systems.leader_power_cut import LeaderPowerCut
 from evenkeel.chaos.faults.systems.members_kill import MembersKill
 from evenkeel.chaos.faults.systems.stateful import new_leader
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import AppPod, Change
+from evenkeel.chaos.history.observer import AppPod, Change
 from tests.chaos.faults.observations import observation_of
 
 LEADER = Victim(kind="Pod", name="redis-0", namespace="reference", uids=("a",), target="redis")

@@ -16,8 +16,8 @@ from evenkeel.audit import catalogue
 from evenkeel.audit.expect import Finding
 from evenkeel.audit.verdict import Outcome
 from evenkeel.chaos.checks import audit_detection
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.clients import helper_pods
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.control_plane import helper_webhook
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
 from evenkeel.chaos.faults.control_plane.webhook_dead import POD_CREATE_PROBE, WebhookDead

@@ -9,12 +9,12 @@ from typing import Any, cast
 import msgspec
 import pytest
 
-from evenkeel.chaos.aimed import OutageOf
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.victim import NoVictimError
+from evenkeel.chaos.prove.aimed import OutageOf
 from evenkeel.chaos.safety.preflight import ClusterState
 from evenkeel.chaos.safety.rollback import apply_rollback
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError, Node

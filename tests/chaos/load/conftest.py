@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.runner import clean_up
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.runner import clean_up
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.load.simulated import SimulatedCluster
 from tests.chaos.prober.local_server import LocalServer

@@ -7,8 +7,8 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import runner
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.load.simulated import SimulatedCluster
 from tests.chaos.prober.local_server import LocalServer
@@ -84,8 +84,8 @@ def test_an_outage_of_the_users_own_requests_is_a_figure_of_the_load_test(
 ) -> None:
     simulated.objects[HPA_PATH] = {"items": [hpa("web")]}
     simulated.objects[f"{HPA_PATH}/growing"] = hpa("web")
-    monkeypatch.setattr("evenkeel.chaos.traffic.user_traffic.MIN_BASELINE_S", 0.5)
-    monkeypatch.setattr("evenkeel.chaos.traffic.recording.MAX_TIMER_LAG_S", 60.0)
+    monkeypatch.setattr("evenkeel.chaos.clients.traffic.user_traffic.MIN_BASELINE_S", 0.5)
+    monkeypatch.setattr("evenkeel.chaos.clients.traffic.recording.MAX_TIMER_LAG_S", 60.0)
     with serving() as shop:
         simulated.before_request[f"GET {HPA_PATH}"] = lambda: setattr(shop, "failing", "/pay")
         traffic = {"locustfile": write_locustfile(tmp_path), "locust_host": shop.url, "locust_users": 2}

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.chaos import safety_session
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load.context import LoadContext, LoadTestError
+from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.guard import GuardError
-from evenkeel.chaos.settings import Settings
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest
 from tests.chaos.load.simulated import SimulatedCluster
@@ -65,7 +65,7 @@ def test_stop_conditions_are_refused_because_nothing_evaluates_them(context: Loa
 def test_a_fault_without_effect_ends_the_load_test(
     context: LoadContext, simulated: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("evenkeel.chaos.procedure.injection.attempts", lambda *_: [0])
+    monkeypatch.setattr("evenkeel.chaos.experiment.steps.injection.attempts", lambda *_: [0])
     simulated.ignores_pod_deletion = True
     with pytest.raises(ClusterError, match="waiting for proof of F-01"), context.injected("F-01", "kill", "web"):
         pytest.fail("the block must not run")

@@ -8,12 +8,12 @@ import functools
 import psutil
 import pytest
 
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.runner import clean_up
 from evenkeel.chaos.load import runner
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import explain
-from evenkeel.chaos.runner import clean_up
 from evenkeel.chaos.safety import run_namespace
-from evenkeel.chaos.settings import Settings
 from tests.chaos.load.simulated import SimulatedCluster
 from tests.chaos.prober.local_server import LocalServer
 from tests.chaos.test_starvation import share_machine

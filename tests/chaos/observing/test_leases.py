@@ -12,8 +12,8 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 
 from evenkeel.chaos.checks import single_leader
-from evenkeel.chaos.observing.leases import Election, ElectionPoller
-from evenkeel.chaos.observing.poll_history import PollHistory
+from evenkeel.chaos.history.leases import Election, ElectionPoller
+from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.result import Check
 from evenkeel.kube.client import Client
 from evenkeel.kube.rest import Rest, RestError

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.prober import inside
-from evenkeel.chaos.prober.inside import build
+from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.inside import build
 from evenkeel.kube.artifacts.tools import ArtifactError
 
 pytestmark = pytest.mark.integration

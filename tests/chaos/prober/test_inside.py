@@ -14,11 +14,11 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.chaos.prober import inside
-from evenkeel.chaos.prober.config import Target
-from evenkeel.chaos.prober.inside import build
-from evenkeel.chaos.prober.outage import compute_outage, find_stalls
-from evenkeel.chaos.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.inside import build
+from evenkeel.chaos.clients.prober.outage import compute_outage, find_stalls
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from tests.chaos.fake_kubelet import ARCHITECTURE, FakeDns
 
 pytestmark = pytest.mark.integration(waits=True)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from evenkeel.chaos.prober.latency import latency_quantiles, quantile, timeline
-from evenkeel.chaos.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.latency import latency_quantiles, quantile, timeline
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 
 
 def test_failed_probes_have_no_latency() -> None:

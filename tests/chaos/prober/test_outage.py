@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from evenkeel.chaos.prober.outage import (
+from evenkeel.chaos.clients.prober.outage import (
     NOT_SENT_REASON,
     REFERENCE_FAILED,
     RESOLUTION_S,
@@ -23,7 +23,7 @@ from evenkeel.chaos.prober.outage import (
     overlap,
     possible_outages,
 )
-from evenkeel.chaos.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 
 INTERVAL = 0.05
 no_deadline = settings(deadline=None)  # on a busy machine a deadline is a matter of luck

@@ -13,11 +13,11 @@ from typing import Any
 
 import pytest
 
-from evenkeel.chaos.prober import inside
-from evenkeel.chaos.prober.config import Target
-from evenkeel.chaos.prober.sample import Outcome, Sample
-from evenkeel.chaos.prober.schedule import ProbeScheduler
-from evenkeel.chaos.prober.transport import MAX_RESPONSE, parse_address
+from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.schedule import ProbeScheduler
+from evenkeel.chaos.clients.prober.transport import MAX_RESPONSE, parse_address
 from evenkeel.kube.tls import Tls
 from tests.adversarial.secrets.authority import Authority
 from tests.chaos.fake_kubelet import ARCHITECTURE

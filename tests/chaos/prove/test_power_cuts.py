@@ -5,10 +5,11 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.chaos import aimed, runner
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults.victim import NoVictimError
-from evenkeel.chaos.procedure import preparation
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.prove import aimed
 from tests.chaos.prove.applications import application, cell, plan, service, targets
 
 

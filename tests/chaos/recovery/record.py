@@ -20,7 +20,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base import profile as profiles
-from evenkeel.chaos import runner
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
 from evenkeel.lab.lab import Lab
 from tests.chaos.recovery.broken import SETUPS

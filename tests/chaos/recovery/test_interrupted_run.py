@@ -9,7 +9,7 @@ pytest_plugins = ["pytester"]
 SUITE = """
 import os, signal
 import pytest
-from evenkeel.chaos import runner
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
 from evenkeel.audit.expect import VerdictUnknown
 

@@ -9,8 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos import safety_session
-from evenkeel.chaos.safety import guard, lease
+from evenkeel.chaos.safety import guard, lease, safety_session
 from evenkeel.chaos.safety.lease import LeaseBusyError, RunLease
 from evenkeel.kube.client import Client
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster

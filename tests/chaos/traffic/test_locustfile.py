@@ -15,11 +15,11 @@ from typer.testing import CliRunner
 from evenkeel.audit.header import profile_header
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile.fields import Traffic
-from evenkeel.chaos import runner
+from evenkeel.chaos.clients.traffic import locustfile, outages
+from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Check, Target, timestamp
-from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.traffic import locustfile, outages
-from evenkeel.chaos.traffic.user_traffic import UserTraffic
 from evenkeel.cli import prove
 from evenkeel.cli.chaos_text import result_text
 from tests.chaos.fake_api import FakeApi
@@ -143,7 +143,7 @@ def test_a_locust_that_died_prevents_a_pass(shop: Shop, tmp_path: Path) -> None:
 def test_a_locust_that_is_cpu_bound_prevents_a_pass(
     shop: Shop, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("evenkeel.chaos.traffic.recording.MAX_TIMER_LAG_S", 0.25)
+    monkeypatch.setattr("evenkeel.chaos.clients.traffic.recording.MAX_TIMER_LAG_S", 0.25)
     busy = tmp_path / "busy"
     lines = ("import os, time", f"end = time.time() + 0.4 * os.path.exists('{busy}')", "while time.time() < end: pass")
     targets, check = disrupt(write_locustfile(tmp_path, with_task(*lines)), shop, busy.touch)

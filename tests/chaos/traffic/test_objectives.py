@@ -13,9 +13,9 @@ from prometheus_client import CollectorRegistry, Gauge, start_http_server
 
 from evenkeel.base.profile.fields import MonitoringServer, Objective
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import runner
-from evenkeel.chaos.settings import Settings
-from evenkeel.chaos.traffic import objectives
+from evenkeel.chaos.clients.traffic import objectives
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.kube.prometheus.series import Series
 from tests.chaos.fake_api import FakeApi

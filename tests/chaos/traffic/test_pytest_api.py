@@ -16,7 +16,7 @@ import psutil
 import pytest
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.traffic.locustfile import SCRIPT
+from evenkeel.chaos.clients.traffic.locustfile import SCRIPT
 from tests.chaos.fake_api import RUN_LEASE, FakeApi
 from tests.chaos.run_process import INTERRUPTIBLE, ROOT, RUN_OBJECT_PATHS
 from tests.chaos.traffic.shop import Shop, write_locustfile
@@ -27,8 +27,8 @@ EXAMPLE = ROOT / "examples" / "pytest"
 PROGRAM = """
 import sys, pytest
 from pathlib import Path
-from evenkeel.chaos import experiment
-from evenkeel.chaos.traffic import recording, user_traffic
+from evenkeel.chaos.faults import experiment
+from evenkeel.chaos.clients.traffic import recording, user_traffic
 experiment.FOLDER = Path(sys.argv.pop(1))
 user_traffic.MIN_BASELINE_S = 0.5
 recording.MAX_TIMER_LAG_S = 60

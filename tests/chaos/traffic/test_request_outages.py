@@ -6,9 +6,9 @@ from collections.abc import Callable
 
 import pytest
 
+from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.clients.traffic.recording import Recording, Request, Status, saturated_fraction
 from evenkeel.chaos.result import Target, timestamp
-from evenkeel.chaos.traffic import outages
-from evenkeel.chaos.traffic.recording import Recording, Request, Status, saturated_fraction
 
 START = 10.0
 ROLLBACK = 70.0

@@ -6,8 +6,8 @@ import signal
 
 import pytest
 
+from evenkeel.chaos.prove.watch.period import collected_signals, run_command
 from evenkeel.chaos.result import FAIL, PASS, Result
-from evenkeel.chaos.watch.period import collected_signals, run_command
 from evenkeel.cli.watch_runner import exit_status
 from evenkeel.report.origin import redacted_command
 

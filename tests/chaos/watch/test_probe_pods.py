@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.prober import sample
-from evenkeel.chaos.prober.config import Target
-from evenkeel.chaos.runner import UsageError
-from evenkeel.chaos.watch import probe_pods
-from evenkeel.chaos.watch.history import NodeState
-from evenkeel.chaos.watch.period import wait_until
-from evenkeel.chaos.watch.probe_pods import ProbePods
-from evenkeel.chaos.watch.series import Series
+from evenkeel.chaos.clients.prober import sample
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.prove.watch import probe_pods
+from evenkeel.chaos.prove.watch.history import NodeState
+from evenkeel.chaos.prove.watch.period import wait_until
+from evenkeel.chaos.prove.watch.probe_pods import ProbePods
+from evenkeel.chaos.prove.watch.series import Series
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.fake_api import OWN_PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet

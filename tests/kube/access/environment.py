@@ -11,9 +11,9 @@ from pathlib import Path
 from typing import Any
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.prober.config import Config, Target
-from evenkeel.chaos.prober.prober import Prober
-from evenkeel.chaos.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.clients.prober.sample import Outcome
 from evenkeel.kube.client import Client
 from tests.adversarial.secrets.authority import Authority
 from tests.apiserver import ApiServer

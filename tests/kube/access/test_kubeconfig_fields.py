@@ -12,10 +12,10 @@ from typing import Any
 import pytest
 import yaml
 
-from evenkeel.chaos.prober import api
-from evenkeel.chaos.prober.config import Target
-from evenkeel.chaos.prober.sample import Outcome
-from evenkeel.chaos.prober.transport import Response
+from evenkeel.chaos.clients.prober import api
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.transport import Response
 from evenkeel.chaos.safety.kubeconfig_cache import KubeconfigCache
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.client import Client, connect

@@ -17,9 +17,9 @@ from typing import Any
 import pytest
 import yaml
 
-from evenkeel.chaos.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.context.settings import from_environment
 from evenkeel.chaos.safety.kubeconfig_cache import KubeconfigCache
-from evenkeel.chaos.settings import from_environment
 from evenkeel.kube import kubeconfig, official_client, pod_stream
 from evenkeel.kube.client import Client, connect
 from evenkeel.kube.clusters import open_cluster, reopen

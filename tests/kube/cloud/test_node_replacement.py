@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 from evenkeel.chaos.checks import audits
-from evenkeel.chaos.node_replacement import lost_nodes
+from evenkeel.chaos.history.node_replacement import lost_nodes
 from evenkeel.kube.objects.cluster import Node
 
 POOL = "eks.amazonaws.com/nodegroup"

@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 
+from evenkeel.chaos.context.settings import Settings, from_environment
 from evenkeel.chaos.safety import lease
-from evenkeel.chaos.settings import Settings, from_environment
 from evenkeel.kube.rest import Rest
 from tests import apiserver
 from tests.apiserver import ApiServer

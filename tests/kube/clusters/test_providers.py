@@ -77,7 +77,7 @@ def test_run_provisions_a_cluster_with_the_provider(folder: Path) -> None:
 
 
 def test_provider_sets_the_default_profile(folder: Path) -> None:
-    code = "from evenkeel.chaos.settings import Settings; print(Settings(cluster='ours').load_profile().name)"
+    code = "from evenkeel.chaos.context.settings import Settings; print(Settings(cluster='ours').load_profile().name)"
     assert python(folder, "-c", code).stdout == "managed\n"
 
 

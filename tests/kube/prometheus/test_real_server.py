@@ -13,8 +13,8 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile.fields import Profile, PrometheusServer, Secret
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.monitoring import check_options, prometheus_for
-from evenkeel.chaos.settings import Settings
+from evenkeel.chaos.context.monitoring import check_options, prometheus_for
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.kube.client import Client, connect
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.prometheus.client import AlertRule, InstantSample, Prometheus, PrometheusError

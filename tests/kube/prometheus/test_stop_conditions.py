@@ -10,8 +10,8 @@ import pytest
 
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.stopping import promql
-from evenkeel.chaos.stopping.monitor import Condition, evaluate
+from evenkeel.chaos.safety import promql
+from evenkeel.chaos.safety.monitor import Condition, evaluate
 from evenkeel.kube.prometheus.client import Prometheus
 from tests.kube.prometheus import real
 

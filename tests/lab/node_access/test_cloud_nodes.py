@@ -18,8 +18,8 @@ import msgspec
 import pytest
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.application import parse
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.node_failures import busiest_worker
 from evenkeel.chaos.safety import leftovers
 from evenkeel.chaos.safety.journal import Journal

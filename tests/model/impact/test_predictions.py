@@ -15,10 +15,10 @@ from benchmarks.predicted import evaluation, manifests, page, runner
 from benchmarks.predicted.evaluation import CellResult, MeasuredImpact, ScenarioRun
 from benchmarks.predicted.services import SERVICES, webhooks, with_callees
 from evenkeel.base.result.matrix import Cell, Dependency, Effect, Matrix, Row, Scenario, Strength, TargetImpact
-from evenkeel.chaos.observing.poll_history import NEVER
-from evenkeel.chaos.prober.config import Config, Target
-from evenkeel.chaos.prober.prober import Prober
-from evenkeel.chaos.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.history.poll_history import NEVER
 from tests.chaos.prober.local_server import LocalServer
 from tests.lab.waiting import wait
 from tests.model.impact.clusters import estimate_matrix

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import msgspec
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import etcd
@@ -18,8 +18,8 @@ from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.node_replacement import VictimNodes
-from evenkeel.chaos.observing.observer import NODES
+from evenkeel.chaos.history.node_replacement import VictimNodes
+from evenkeel.chaos.history.observer import NODES
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import Permission, Refusal, require_surviving_nodes

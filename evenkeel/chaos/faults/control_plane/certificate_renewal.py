@@ -7,7 +7,7 @@ import time
 from cryptography import x509
 
 from evenkeel.base.timing.waiting import attempts, run_concurrently
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.control_plane import certificates
 from evenkeel.chaos.faults.disruption import Disruption
@@ -15,10 +15,10 @@ from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, NoOtherRestarts, SingleLeader
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum
 from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError

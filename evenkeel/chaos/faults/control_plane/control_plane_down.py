@@ -6,7 +6,7 @@ Workloads keep serving, because kube-proxy keeps its rules, kubelets their conta
 from __future__ import annotations
 
 from evenkeel.base.timing.waiting import run_concurrently
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE

@@ -9,17 +9,17 @@ from collections.abc import Sequence
 
 import msgspec
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, node_failures
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import member_replacement, members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.preflight import Permission, Refusal, require_surviving_nodes
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action

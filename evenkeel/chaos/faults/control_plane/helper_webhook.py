@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import Any
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.clients import helper_pods
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
 from evenkeel.chaos.safety.preflight import Permission, allow
 from evenkeel.chaos.safety.rollback import rollback_action

@@ -9,17 +9,18 @@ import secrets
 
 import msgspec
 
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.clients import helper_pods
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.probes.api_server import api_target
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.control_plane import helper_webhook
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Probe
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.chaos.prober.config import Target
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 
@@ -36,7 +37,8 @@ def deploy_webhook(context: ExperimentContext, victim: Victim) -> None:
 def pod_creation_targets(context: ExperimentContext) -> list[Target]:
     """Return a probe target that creates a pod in a dry run five times a second."""
     return [
-        context.api_target(
+        api_target(
+            context,
             f"{helper_pods.PODS_PATH}?dryRun=All",
             name=POD_CREATE_PROBE,
             kind=POD_CREATE_PROBE,

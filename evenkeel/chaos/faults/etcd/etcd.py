@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 import msgspec
 
 from evenkeel.audit.system.etcd import Member
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube import pod_stream

@@ -9,17 +9,17 @@ from __future__ import annotations
 
 from contextlib import suppress
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_files, static_pods
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, EtcdUnavailableError
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.static_pods import ETCD_MANIFEST
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.rollback import Rollback, RollbackError, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError

@@ -14,15 +14,15 @@ import msgspec
 
 from evenkeel.audit.system.etcd import Member
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_files, static_pods
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, EtcdUnavailableError
 from evenkeel.chaos.faults.fault import Evidence
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.static_pods import API_SERVER, ETCD_MANIFEST
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.injection_record import InjectionRecord
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError

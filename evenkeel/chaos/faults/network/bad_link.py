@@ -7,16 +7,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
+from evenkeel.chaos.clients.prober.latency import latency_quantiles
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.chaos.prober.config import OBSERVED_ONLY_KINDS
-from evenkeel.chaos.prober.latency import latency_quantiles
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Capability, Cluster, Netem

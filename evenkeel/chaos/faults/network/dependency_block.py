@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.base.result.dependency_outcomes import Impairment
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.faults.victim import Victim

@@ -7,15 +7,15 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 
 from evenkeel.base.result.dependency_outcomes import Impairment
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.edges import EDGE_FORMAT, ResolvedEdge
+from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT
+from evenkeel.chaos.context.edges import EDGE_FORMAT, ResolvedEdge
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Timing
 from evenkeel.chaos.faults.network import edge_resolution
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.prober.config import LONG_TIMEOUT
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action

@@ -6,9 +6,9 @@ import ipaddress
 from contextlib import suppress
 
 from evenkeel.base.result.dependency_outcomes import Impairment
-from evenkeel.chaos import application
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.edges import Address, CallerPod, NamedEdge, ResolvedEdge, ServiceName
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.edges import Address, CallerPod, NamedEdge, ResolvedEdge, ServiceName
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.safety.blast_radius import SERVICE_NAME_LABEL
 from evenkeel.kube import unstructured

@@ -13,17 +13,17 @@ from urllib.parse import urljoin
 from urllib.request import urlopen
 
 from evenkeel.base.confidentiality.redact import address
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.chaos.observing.observer import Poller
+from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import time
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, replacements
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.observation import Observation

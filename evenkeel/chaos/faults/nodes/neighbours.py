@@ -7,9 +7,9 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.observation import Observation
-from evenkeel.chaos.observing.observer import Poller
+from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.kube.cached import CachedList
 from evenkeel.kube.objects.pod import Pod

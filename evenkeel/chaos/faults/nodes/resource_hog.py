@@ -14,8 +14,9 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import helper_pods, node_failures
+from evenkeel.chaos.clients import helper_pods
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During

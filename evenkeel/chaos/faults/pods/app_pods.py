@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from evenkeel.chaos.application import behind_service
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.application import behind_service
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.preflight import Refusal, budget_violations, read_budgets
 from evenkeel.kube.objects.pod import Pod

@@ -8,10 +8,10 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.clients import helper_pods
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.observation import Observation
-from evenkeel.chaos.observing.observer import Poller
+from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.preflight import allow
 from evenkeel.chaos.safety.run_namespace import NAMESPACE

@@ -13,8 +13,8 @@ from urllib.request import urlopen
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.context import ExperimentContext
-from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.clients import helper_pods
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import During

@@ -12,10 +12,10 @@ from typing import Any
 import msgspec
 
 from evenkeel.base.timing.waiting import attempts, run_concurrently
-from evenkeel.chaos.application import DEPLOYMENT, Application, api_path
-from evenkeel.chaos.context import ExperimentContext, desired_replicas
+from evenkeel.chaos.context.application import DEPLOYMENT, Application, api_path
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.faults.observation import Observation
-from evenkeel.chaos.observing.observer import Poller
+from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster

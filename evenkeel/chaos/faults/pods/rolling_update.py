@@ -13,8 +13,8 @@ from itertools import pairwise
 from typing import Any
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos import application
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During
@@ -24,7 +24,7 @@ from evenkeel.chaos.faults.pods import revisions
 from evenkeel.chaos.faults.pods.revisions import RolloutState
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.observing.observer import ENDPOINTS
+from evenkeel.chaos.history.observer import ENDPOINTS
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow

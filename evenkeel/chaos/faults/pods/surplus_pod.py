@@ -11,16 +11,16 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.application import STATEFUL_SET
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.application import STATEFUL_SET
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, During
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.injection_record import InjectionRecord
-from evenkeel.chaos.observing.observer import PODS, Poller
+from evenkeel.chaos.history.observer import PODS, Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action

@@ -6,7 +6,7 @@ here, so their writes must reach the new leader.
 
 from __future__ import annotations
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.fault_checks import AfterRollback
 from evenkeel.chaos.faults.network.partition import link_evidence, link_up_rollback

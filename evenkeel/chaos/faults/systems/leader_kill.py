@@ -5,7 +5,7 @@ The kubelet still allows up to two seconds, in which a fast preStop hook can han
 
 from __future__ import annotations
 
-from evenkeel.chaos.context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_deletion
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault

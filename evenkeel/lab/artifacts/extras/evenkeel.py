@@ -13,8 +13,8 @@ import msgspec
 
 from evenkeel.base.installation import content
 from evenkeel.base.installation.version import DISTRIBUTION, own_version
-from evenkeel.chaos.prober import inside
-from evenkeel.chaos.prober.inside import build
+from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.inside import build
 from evenkeel.lab.artifacts.extras import python
 
 REFERENCE = f"docker.io/library/evenkeel:{own_version() or 'checkout'}"

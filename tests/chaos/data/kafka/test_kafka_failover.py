@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.data import evaluation
-from evenkeel.chaos.data.evaluation import LOST
+from evenkeel.chaos.clients.data import evaluation
+from evenkeel.chaos.clients.data.evaluation import LOST
 from tests.chaos.data import servers
 from tests.chaos.data.checking import check, wait_for_writes
 from tests.chaos.data.kafka.servers import Brokers

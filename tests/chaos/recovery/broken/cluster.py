@@ -14,7 +14,7 @@ import msgspec
 import yaml
 from cryptography import x509
 
-from evenkeel.chaos.faults import helper_pods
+from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.faults.control_plane import certificates, helper_webhook
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.node_files import shell

@@ -1,0 +1,143 @@
+"""Checks in Prometheus that everything is back as it was before the fault: its targets, Ready pods, etcd's leader."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.checks.corroboration.query_period import QueryPeriod
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, PrometheusObservation
+from evenkeel.kube.prometheus import ready_pods
+from evenkeel.kube.prometheus.series import Series, find_absence, scrape_interval
+
+TARGETS_STATEMENT = "targets"
+READINESS_STATEMENT = "readiness"
+ETCD_LEADER_STATEMENT = "etcd leader"
+UP_METRIC = "up"
+ETCD_IS_LEADER_METRIC = "etcd_server_is_leader"
+TOO_FEW_SAMPLES = "too few samples before the fault"
+
+
+def targets(period: QueryPeriod) -> PrometheusObservation:
+    """Check that each job has as many scrape targets up as before. They are counted, because pods get replaced."""
+    interval_s = scrape_interval(period.up_series)
+    before = [series for series in period.up_series if series.at(period.injected) == 1]
+    if interval_s is None or not before:
+        message = "no samples from before the fault"
+        if interval_s is None:
+            message = "no samples from the time of the experiment: is this the right Prometheus?"
+        return period.statement(TARGETS_STATEMENT, UP_METRIC, UNKNOWN, message)
+    expected = Counter(series.labels.get("job", "") for series in before)
+    current = Counter(
+        series.labels.get("job", "") for series in period.up_series if series.times_up(period.recent_since(interval_s))
+    )
+    missing = [f"{job} {current[job]} of {count}" for job, count in sorted(expected.items()) if current[job] < count]
+    lost = {}
+    for series in before:
+        if downtime := find_absence(series.times, [value == 1 for value in series.values], period.injected):
+            lost[f"{series.labels.get('job', '')} {_location(series)}".strip()] = downtime
+    first = min((downtime.missing_at for downtime in lost.values()), default=None)
+    if missing:
+        return period.statement(
+            TARGETS_STATEMENT, UP_METRIC, FAIL, f"not all up again: {join_truncated(missing)}", interval_s, first
+        )
+    if first is None:
+        message = f"all {len(before)} up throughout, as far as scrapes every {interval_s:.1f} s can tell"
+        return period.statement(TARGETS_STATEMENT, UP_METRIC, PASS, message, interval_s)
+    message = f"{len(lost)} of {len(before)} were down ({join_truncated(sorted(lost))}), "
+    message += f"first seen {period.format_time(first, interval_s)}"
+    recovered_at = max(
+        (downtime.recovered_at for downtime in lost.values() if downtime.recovered_at is not None), default=None
+    )
+    if recovered_at is not None:
+        message += f"; as many up as before {period.format_time(recovered_at, interval_s)}"
+    return period.statement(TARGETS_STATEMENT, UP_METRIC, PASS, message, interval_s, first, recovered_at)
+
+
+def readiness(period: QueryPeriod) -> PrometheusObservation:
+    """Check that as many pods are Ready as before, from kube-state-metrics or the kubelets' probe metrics.
+
+    Raises:
+        PrometheusError: A query failed.
+    """
+    query = ready_pods.replicas_selector(period.namespace, period.app)
+    if all_series := period.samples(query):
+        series = max(all_series, key=lambda candidate: len(candidate.times))  # several servers may export it
+        return _ready(period, query, scrape_interval([series]), series)
+    query = ready_pods.probes_selector(period.namespace, period.app)
+    return probes(period, query, period.samples(query))
+
+
+def probes(period: QueryPeriod, query: str, counters: Sequence[Series]) -> PrometheusObservation:
+    """Evaluate readiness from the counters of successful readiness probes. A pod is Ready while its counter rises."""
+    interval_s = scrape_interval(counters)
+    if not counters:
+        message = f"no metrics for the readiness of {period.namespace}/{period.app}: scrape kube-state-metrics or "
+        return period.statement(READINESS_STATEMENT, query, NOT_APPLICABLE, f"{message}/metrics/probes")
+    if interval_s is None:
+        return period.statement(READINESS_STATEMENT, query, UNKNOWN, TOO_FEW_SAMPLES)
+    pods, lag_s = ready_pods.count_ready(counters, interval_s, period.baseline_start, period.now)
+    return _ready(period, query, lag_s / 2, pods)
+
+
+def _ready(period: QueryPeriod, query: str, interval_s: float | None, pods: Series) -> PrometheusObservation:
+    """Evaluate `pods`, the number of Ready pods over time."""
+    before = pods.at(period.injected)
+    if interval_s is None or not before:
+        message = "no pod was seen Ready before the fault" if before == 0 else TOO_FEW_SAMPLES
+        return period.statement(READINESS_STATEMENT, query, UNKNOWN, message)
+    if pods.times[-1] <= max(period.healthy or period.injected, period.recent_since(interval_s)):
+        return period.statement(
+            READINESS_STATEMENT, query, UNKNOWN, f"not exported any more since {period.since(pods.times[-1]):+.1f} s"
+        )
+    downtime = find_absence(pods.times, [value >= before for value in pods.values], period.injected)
+    if downtime is None:
+        message = f"{before:.0f} pods Ready throughout, within {period.resolution(interval_s):.1f} s"
+        return period.statement(READINESS_STATEMENT, query, PASS, message, interval_s)
+    minimum = min(value for at, value in zip(pods.times, pods.values, strict=True) if at >= downtime.missing_at)
+    message = f"fewer than the {before:.0f} Ready before (down to {minimum:.0f})"
+    message += f" from {period.format_time(downtime.missing_at, interval_s)}"
+    if downtime.recovered_at is None:
+        return period.statement(
+            READINESS_STATEMENT,
+            query,
+            FAIL,
+            f"{message}, and still {pods.values[-1]:.0f}",
+            interval_s,
+            downtime.missing_at,
+        )
+    message += f" to {period.format_time(downtime.recovered_at, interval_s)}"
+    return period.statement(
+        READINESS_STATEMENT, query, PASS, message, interval_s, downtime.missing_at, downtime.recovered_at
+    )
+
+
+def etcd_leader(period: QueryPeriod, members: Sequence[Series]) -> PrometheusObservation:
+    """Check that etcd has a leader again, from each member's `etcd_server_is_leader` series."""
+    interval_s = scrape_interval(members)
+    if not members:
+        return period.statement(
+            ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, NOT_APPLICABLE, "etcd's metrics are not scraped"
+        )
+    if interval_s is None:
+        return period.statement(ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, UNKNOWN, "too few samples")
+    old = sorted(_location(series) for series in members if series.at(period.injected) == 1)
+    new = sorted({_location(series) for series in members if series.times_up(period.recent_since(interval_s))})
+    before = ", ".join(old) or "nobody"
+    if not new:
+        return period.statement(
+            ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, FAIL, f"no member leads (before: {before})", interval_s
+        )
+    others = [at for series in members if _location(series) not in old for at in series.times_up(period.injected)]
+    if not others:
+        return period.statement(
+            ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, PASS, f"{', '.join(new)} throughout", interval_s
+        )
+    message = f"{', '.join(new)} leads, before it {before}"
+    message += f"; another one first seen leading {period.format_time(min(others), interval_s)}"
+    return period.statement(ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, PASS, message, interval_s, back=min(others))
+
+
+def _location(series: Series) -> str:
+    return series.labels.get("node") or series.labels.get("pod") or series.labels.get("instance", "")

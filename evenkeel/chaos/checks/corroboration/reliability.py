@@ -1,0 +1,59 @@
+"""Checks whether the data in Prometheus can be used for this experiment.
+
+Prometheus must have scraped this cluster throughout, and its clock must run steadily. Otherwise it is ignored.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from itertools import pairwise
+
+from evenkeel.chaos.checks.corroboration.query_period import RECENT_SCRAPES, QueryPeriod
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.prometheus.client import ClockOffset
+from evenkeel.kube.prometheus.series import Series, scrape_interval
+
+MAX_CLOCK_STEP_S = 0.5  # how much the clock offset may change between two comparisons
+MIN_CLOCK_COMPARISON_GAP_S = 1.0  # long enough to notice a cached response, whose clock stands still
+MAX_SCRAPE_GAP_S = 10.0  # how long a busy Prometheus may miss all targets at once
+
+
+def clock_problem(first: ClockOffset, last: ClockOffset, clock_step_s: float) -> str:
+    """Return why the clocks are unreliable, or an empty string.
+
+    `first` and `last` are clock comparisons at least `MIN_CLOCK_COMPARISON_GAP_S` apart. `clock_step_s` is the
+    seconds by which this machine's clock was adjusted during the experiment.
+    """
+    if abs(clock_step_s) > MAX_CLOCK_STEP_S:
+        return f"this machine's clock was changed by {clock_step_s:+.1f} s during the experiment"
+    drift_s = last.ahead_s - first.ahead_s
+    if abs(drift_s) > MAX_CLOCK_STEP_S + first.error_s + last.error_s:
+        return f"its clock moved by {drift_s:+.1f} s against this machine's: the responses may come from a cache"
+    return ""
+
+
+def target_problem(up: Sequence[Series], nodes: Collection[Node]) -> str:
+    """Return a problem if no scrape target has a label with the name or address of one of `nodes`."""
+    names = {node.name for node in nodes}.union(*(node.addresses for node in nodes))
+    labels = {value for series in up for value in series.labels.values()}
+    labels |= {value.rpartition(":")[0].strip("[]") for value in labels}
+    if not up or names & labels:
+        return ""
+    return "none of its targets is a node of this cluster: does it monitor another one?"
+
+
+def sample_problem(period: QueryPeriod) -> str:
+    """Return a problem unless the samples cover the time from before the fault until after the recovery."""
+    interval_s = scrape_interval(period.up_series)
+    times = sorted({at for series in period.up_series for at in series.times})
+    if interval_s is None:
+        return "it has no samples from the time of the experiment"
+    if times[0] > period.injected:
+        return "it has no samples from before the fault"
+    if times[-1] <= max(period.healthy or period.injected, period.recent_since(interval_s)):
+        return f"it has scraped nothing since {period.since(times[-1]):+.1f} s"
+    gap_start, gap_end = max(pairwise(times), key=lambda pair: pair[1] - pair[0])
+    if gap_end - gap_start > max(RECENT_SCRAPES * interval_s, MAX_SCRAPE_GAP_S):
+        gap = f"from {period.since(gap_start):+.1f} s to {period.since(gap_end):+.1f} s"
+        return f"it scraped nothing {gap}, or its clock moved"
+    return ""

@@ -1,0 +1,56 @@
+"""The stop condition on the length of an outage."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+
+from evenkeel.chaos.clients.prober.outage import compute_outage
+from evenkeel.chaos.clients.prober.partial import longest_partial_outage
+from evenkeel.chaos.clients.prober.sample import Recording
+
+MIN_PROBE_RESULT_WAIT_S = 3.0  # results from inside the cluster arrive with the delay of a log request
+
+
+class NoProbesError(Exception):
+    """There are no current probe results, so an outage would go unnoticed."""
+
+
+def exceeded(
+    recordings: Iterable[Recording], limit_s: float, *, since: float, now: float, ignored: Collection[str] = ()
+) -> str:
+    """Describe an outage that has lasted longer than `limit_s` seconds, or return an empty string if there is none.
+
+    `since` and `now` are readings of the monotonic clock. Targets whose kind is in `ignored` do not count.
+
+    Raises:
+        NoProbesError: The application is not probed, or no client has reported on a target for so long that its
+            outage may be over the limit.
+    """
+    current: dict[str, bool] = {}
+    kinds = set()
+    for recording in recordings:
+        for target in recording.targets:
+            if target.kind in ignored:
+                continue
+            kinds.add(target.kind)
+            samples = [s for s in recording.samples[target.name] if s.scheduled >= since and s.outcome.conclusive]
+            measured = compute_outage(samples, target.interval_s)
+            if measured.longest > limit_s:
+                return f"{target.name} has been out for {measured.longest:.1f} s"
+            partial = longest_partial_outage(measured.windows, target.interval_s)
+            if partial.seconds > limit_s:
+                return f"{partial.share:.0%} of the requests to {target.name} have failed for {partial.seconds:.1f} s"
+            latest = samples[-1].scheduled if samples else since
+            ongoing_s = sum(window.duration for window in measured.windows if window.end > latest)
+            allowed_s = max(MIN_PROBE_RESULT_WAIT_S + target.timeout_s, limit_s - ongoing_s)
+            current[target.name] = current.get(target.name, False) or now - latest <= allowed_s
+    if "app" not in kinds:
+        raise NoProbesError(
+            "the application is not probed; give --app-url, "
+            "or grant the permissions for the in-cluster prober (`evenkeel cluster role --fault api`)"
+        )
+    if silent := [name for name, reported in current.items() if not reported]:
+        raise NoProbesError(
+            f"can't tell whether there is an outage: there are no current probe results for {', '.join(silent)}"
+        )
+    return ""

@@ -1,0 +1,133 @@
+"""Decides the verdict of an experiment from its record. It never passes if the fault is not proven or not measured."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.verdict import merge
+from evenkeel.chaos.checks.record import ExperimentRecord, Stop
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
+
+
+class Decision(NamedTuple):
+    """A verdict and the reason for it."""
+
+    verdict: Verdict
+    reason: str
+
+
+def decide(record: ExperimentRecord) -> Decision:
+    """Return the experiment's verdict, which depends on nothing but `record`.
+
+    The first rule that applies to the measurements decides. A stopped experiment never passes, and new findings of the
+    audit fail one that would have passed.
+    """
+    decision = _not_run(record) or _unproven(record) or _failed(record) or _uncertain(record) or _passed(record)
+    if record.starvation and decision.verdict == UNKNOWN:
+        decision = Decision(UNKNOWN, f"{record.starvation}; {decision.reason}")
+    if record.stop is not None:
+        return _stopped(decision, stop_check(record.stop))
+    if decision.verdict == PASS and record.audit is not None and record.audit.verdict == FAIL:
+        return Decision(FAIL, _describe(record.audit))
+    return decision
+
+
+def with_checks(result: Result, checks: Sequence[Check]) -> Result:
+    """Return a result that joins an experiment and further checks on it. It has the worst of their verdicts."""
+    counted = [check for check in checks if check.affects_verdict and check.verdict != PASS]
+    verdict = merge([result.verdict, *(check.verdict for check in counted)])
+    reason = result.reason
+    if verdict != result.verdict:
+        cause = next(check.message for check in counted if check.verdict == verdict)
+        reason = cause if result.verdict == PASS else f"{cause}; {reason}"
+    return replace(result, verdict=verdict, reason=reason, checks=[*result.checks, *checks])
+
+
+def stop_check(stop: Stop) -> Check:
+    """Return the check for a stop condition. It fails if the condition was met during the fault, and never passes."""
+    during_fault = stop.since_injection_s is not None
+    when = f"{stop.since_injection_s:.1f} s after the injection" if during_fault else "before the injection"
+    return Check(
+        name="stop-condition",
+        verdict=FAIL if stop.met and during_fault else UNKNOWN,
+        message=f"stopped {when} by a stop condition: {stop.message}",
+    )
+
+
+def _not_run(record: ExperimentRecord) -> Decision | None:
+    if record.not_applicable:
+        return Decision(NOT_APPLICABLE, record.not_applicable)
+    if record.refusals:
+        return Decision(UNKNOWN, "; ".join(record.refusals))
+    if not record.injected:
+        return Decision(UNKNOWN, "; ".join(record.problems) or "nothing was injected")
+    return None
+
+
+def _unproven(record: ExperimentRecord) -> Decision | None:
+    """Without proof of the fault, neither an outage nor its absence can be attributed to it."""
+    if record.proven:
+        return None
+    unproven = "is not proven to have happened" if record.stop is None else "was stopped before it was verified"
+    causes = dict.fromkeys(outcome.evidence for outcome in record.dependencies)
+    return Decision(UNKNOWN, "; ".join([f"the fault {unproven}", *causes, *record.problems]))
+
+
+def _failed(record: ExperimentRecord) -> Decision | None:
+    """A target or a check failed, or the cluster stayed unhealthy although somebody was watching."""
+    failures = [explain(target) for target in record.targets if target.verdict == FAIL]
+    failures += _checks_with(FAIL, record)
+    if not (record.healthy or record.interrupted or record.lost_access):
+        failures += record.problems or ["not healthy again"]
+    return Decision(FAIL, "; ".join(failures)) if failures else None
+
+
+def _uncertain(record: ExperimentRecord) -> Decision | None:
+    """Something that counts was not measured, or nothing had a limit to meet."""
+    doubts = [*record.problems, *_checks_with(UNKNOWN, record)]
+    doubts += [
+        f"{target.name}: {target.reason}"
+        for target in record.targets
+        if target.verdict == UNKNOWN and (target.budget_s is not None or target.requests == 0)
+    ]
+    if record.hit_unprobed:
+        doubts.append("the fault hit an application that was not probed: give it a Service, or pass --app-url")
+    elif record.unmeasured:
+        doubts.append(f"no request was sent to {', '.join(record.unmeasured)}: give it a Service, or pass --app-url")
+    if doubts:
+        return Decision(UNKNOWN, "; ".join(doubts))
+    if not _limited_targets(record):
+        return Decision(UNKNOWN, "no target had a recovery objective" if record.targets else "nothing was measured")
+    return None
+
+
+def _passed(record: ExperimentRecord) -> Decision:
+    if record.dependencies:
+        return Decision(PASS, "no caller hangs, and each recovers by itself")
+    limited = _limited_targets(record)
+    # A target that exceeds its limit by less than its error bar passes too.
+    within = all(target.longest_outage_s <= (target.budget_s or 0) for target in limited)
+    summary = "within every limit" if within else "no outage is proven to exceed its limit"
+    worst = max(limited, key=lambda target: target.affected_s + target.error_bar_s)
+    return Decision(PASS, f"{summary}; {explain(worst)}")
+
+
+def _stopped(measured: Decision, stop: Check) -> Decision:
+    """A stopped experiment has the verdict of its stop condition, unless it has failed anyway."""
+    reason = stop.message if measured.verdict == PASS else f"{stop.message}; {measured.reason}"
+    return Decision(merge([measured.verdict, stop.verdict]), reason)
+
+
+def _limited_targets(record: ExperimentRecord) -> list[Target]:
+    return [target for target in record.targets if target.budget_s is not None]
+
+
+def _checks_with(verdict: Verdict, record: ExperimentRecord) -> list[str]:
+    return [_describe(check) for check in record.checks if check.affects_verdict and check.verdict == verdict]
+
+
+def _describe(check: Check) -> str:
+    return f"{check.name}: {check.message}"

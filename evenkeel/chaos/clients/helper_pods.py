@@ -1,0 +1,145 @@
+"""Pods and other objects that a fault creates in Evenkeel's namespace, and that its rollback deletes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from string import Template
+from typing import Any
+
+import msgspec
+import yaml
+
+from evenkeel.base.confidentiality import redact
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.observer import Poller
+from evenkeel.chaos.safety.preflight import allow
+from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube.cached import CachedList
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.objects.networking import EndpointSlice
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, quote_name, resource_path
+from evenkeel.kube.snapshot.views.indexes import SERVICE_NAME_LABEL
+
+# These are images of Kubernetes' end-to-end tests: various test servers, and tools that consume CPU and memory.
+AGNHOST_IMAGE = "registry.k8s.io/e2e-test-images/agnhost:2.63.0"
+RESOURCE_CONSUMER_IMAGE = "registry.k8s.io/e2e-test-images/resource-consumer:1.14"
+STRESS_BINARY = "/usr/bin/stress"  # in RESOURCE_CONSUMER_IMAGE
+
+ROLE_LABEL = "evenkeel.dev/role"
+ENDPOINT_SLICES = "discovery.k8s.io/v1/endpointslices"
+PODS_PATH = resource_path("pods", NAMESPACE)
+PERMISSIONS = allow("create delete get list", "pods", "", NAMESPACE)
+
+
+def pod_spec(
+    image: str, command: Sequence[str], limits: Mapping[str, str] | None = None, **container: Any
+) -> dict[str, Any]:
+    """Return a pod spec with one unprivileged container, whose requests equal its `limits`.
+
+    Source: Kubernetes documentation, "Pod Security Standards", whose restricted profile the spec meets.
+    """
+    return {
+        "automountServiceAccountToken": False,
+        "enableServiceLinks": False,
+        "terminationGracePeriodSeconds": 1,
+        "securityContext": {
+            "runAsNonRoot": True,
+            "runAsUser": 65534,
+            "seccompProfile": {"type": "RuntimeDefault"},
+        },
+        "containers": [
+            {
+                "name": "main",
+                "image": image,
+                "command": list(command),
+                "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}},
+                **({"resources": {"requests": dict(limits), "limits": dict(limits)}} if limits else {}),
+                **container,
+            }
+        ],
+    }
+
+
+def create_pod(rest: Rest, pod: str, role: str, spec: Mapping[str, Any], node: str = "") -> None:
+    """Create a pod that is never restarted, on `node` if one is given.
+
+    Raises:
+        RestError: The API server rejected the pod.
+    """
+    rest.post(
+        PODS_PATH,
+        {
+            "apiVersion": "v1",
+            "kind": "Pod",
+            "metadata": {"name": pod, "labels": {ROLE_LABEL: role}},
+            "spec": {**spec, "restartPolicy": "Never", **({"nodeName": node} if node else {})},
+        },
+    )
+
+
+def render_manifest(manifest: Path, **values: Any) -> list[dict[str, Any]]:
+    """Return the objects of a YAML file, with each `$name` replaced by the JSON form of `values[name]`."""
+    encoded = {name: msgspec.json.encode(value).decode() for name, value in values.items()}
+    text = Template(manifest.read_text()).substitute(encoded)
+    return [dict(document) for document in yaml.safe_load_all(text)]
+
+
+def create_object(rest: Rest, manifest: Mapping[str, Any]) -> None:
+    """Create an object in Evenkeel's namespace.
+
+    Raises:
+        RestError: The API server rejected the object.
+    """
+    version = manifest["apiVersion"]
+    plural = f"{manifest['kind'].lower()}s"
+    rest.post(f"/{'apis' if '/' in version else 'api'}/{version}/namespaces/{NAMESPACE}/{plural}", manifest)
+
+
+def pod_state(pod: Pod | None) -> str:
+    """Return a pod's state as text, such as "Pending", "Running", "OOMKilled" or "Evicted: MESSAGE"."""
+    if pod is None:
+        return "not there"
+    if pod.status.reason:
+        message = redact.message(pod.status.message)
+        return f"{pod.status.reason}: {message}" if message else pod.status.reason
+    for container in pod.status.container_statuses or ():
+        if container.state.terminated is not None:
+            return container.state.terminated.reason or "ended"
+    return pod.status.phase
+
+
+def ready_endpoints(rest: Rest, service: str) -> frozenset[str]:
+    """Return the names of the pods that are ready endpoints of a Service in Evenkeel's namespace.
+
+    Raises:
+        RestError: The EndpointSlices could not be listed.
+    """
+    # This is a consistent read. The caches of two API servers can differ, and the list would seem to flap.
+    query = {"labelSelector": f"{SERVICE_NAME_LABEL}={service}"}
+    slices = rest.items(resource_path(ENDPOINT_SLICES, NAMESPACE), EndpointSlice, query, timeout_s=POLL_TIMEOUT_S)
+    return frozenset().union(*(endpoint_slice.ready for endpoint_slice in slices))
+
+
+def role_poller(context: ExperimentContext, role: str) -> Poller:
+    """Return a poller for the state of each helper pod with a role. Its subjects are `own/NAME`."""
+    pods = CachedList(context.rest, PODS_PATH, Pod, {"labelSelector": f"{ROLE_LABEL}={role}"})
+
+    def poll() -> Mapping[str, Any]:
+        # The constant subject makes the first poll a baseline even if there is no pod yet.
+        return {"own": "", **{f"own/{pod.name}": pod_state(pod) for pod in pods.read()}}
+
+    return Poller(role_poller_name(role), poll)
+
+
+def role_poller_name(role: str) -> str:
+    """Return the name of the poller that `role_poller` creates."""
+    return f"own-{role}"
+
+
+@rollback_action("delete-helper-pod")
+def delete_pod(cluster: Cluster, pod: str) -> None:
+    """Delete a helper pod without a grace period, if it exists."""
+    Rest.for_cluster(cluster).delete(f"{PODS_PATH}/{quote_name(pod)}", body={"gracePeriodSeconds": 0})

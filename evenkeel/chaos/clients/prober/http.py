@@ -1,0 +1,124 @@
+"""HTTP/1.1 probes. h11 writes the requests and parses the responses; nothing is retried or redirected."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import re
+from functools import lru_cache
+from urllib.parse import unquote, urlsplit
+
+import h11
+
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.transport import Address, Connection, ProtocolError, Response
+
+USER_AGENT = "evenkeel-prober"
+MAX_HEADER_BYTES = 1 << 16  # bytes
+CACHE_HIT_HEADER_PATTERN = re.compile(
+    rb"\r\n(?:age:[ \t]*0*[1-9]"
+    rb"|cache-status:[^\r\n]*;[ \t]*hit(?!=\?0)"
+    rb"|(?:x-cache|x-cache-status|cf-cache-status):[^\r\n]*(?<![a-z])(?:hit|stale))"
+)
+"""Matches lower-case response headers that indicate a cache hit.
+
+A positive `Age` is defined by RFC 9111 (proxies also send `Age: 0` with what they have just fetched), and
+`Cache-Status: …; hit` by RFC 9211. The other headers are older conventions.
+"""
+
+
+def basic_auth(user: str, password: str) -> str:
+    """Return the Authorization header's value for basic authentication (RFC 7617)."""
+    return "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()
+
+
+def custom_headers(target: Target) -> dict[str, str]:
+    """Return the target's headers, with the user and password of its URL as basic authentication."""
+    parts = urlsplit(target.url)
+    if parts.username is None:
+        return target.headers
+    return {"Authorization": basic_auth(unquote(parts.username), unquote(parts.password or ""))} | target.headers
+
+
+def request_head(target: Target, address: Address, length: int) -> h11.Request:
+    """Return the head of a request with a body of `length` bytes. The target's headers replace the default ones.
+
+    Raises:
+        ValueError: The method or a header is not valid HTTP. The message has no header value.
+    """
+    headers = {
+        "Host": address.authority,
+        "User-Agent": USER_AGENT,
+        "Accept": "*/*",
+        "Accept-Encoding": "identity",  # so that the expected text can be searched for
+        "Cache-Control": "no-cache",
+        "Connection": "keep-alive" if target.reuse else "close",
+    }
+    if length or target.method in ("POST", "PUT", "PATCH"):
+        headers["Content-Length"] = str(length)
+    return _validated_request(
+        target.method, address.path, (*headers.items(), *custom_headers(target).items()), target.identity
+    )
+
+
+@lru_cache(maxsize=256)
+def _validated_request(
+    method: str, path: str, headers: tuple[tuple[str, str], ...], identity: tuple[tuple[str, str], ...]
+) -> h11.Request:
+    unique = {name.lower(): (name.encode(), value.encode()) for name, value in headers}
+    repeatable = [(name.encode(), value.encode()) for name, value in identity]
+    try:
+        return h11.Request(method=method, target=path, headers=[*unique.values(), *repeatable])
+    except h11.LocalProtocolError:  # its message contains the header's value
+        raise ValueError(
+            "the probe's method or one of its headers has a character that HTTP does not allow there; remove it"
+        ) from None
+
+
+def encode(parser: h11.Connection, target: Target, address: Address, body: bytes) -> bytes:
+    """Return the bytes of a whole request, and prepare `parser` for its response.
+
+    Raises:
+        ValueError: The method or a header is not valid HTTP.
+    """
+    data = parser.send(request_head(target, address, len(body)))
+    if body:
+        data += parser.send(h11.Data(body))
+    return data + parser.send(h11.EndOfMessage())
+
+
+class HttpConnection(Connection):
+    """An HTTP/1.1 connection. It skips 1xx responses, and is reusable if both sides keep it alive."""
+
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        super().__init__(reader, writer)
+        self._parser = h11.Connection(h11.CLIENT, MAX_HEADER_BYTES)
+
+    async def _exchange(self, target: Target, address: Address, body: bytes) -> Response:
+        parser = self._parser
+        self._writer.write(encode(parser, target, address, body))
+        while not isinstance(response := await self._next_event(), h11.Response):
+            if parser.their_state is h11.SWITCHED_PROTOCOL:
+                raise ProtocolError("the server responded to the probe with a protocol upgrade, which is not supported")
+        content = bytearray()
+        while isinstance(event := await self._next_event(), h11.Data):
+            content += event.data
+        # Surplus bytes would be taken for the response to the next request.
+        if parser.our_state is parser.their_state is h11.DONE and not parser.trailing_data[0]:
+            parser.start_next_cycle()
+            self._reusable = True
+        lines = b"".join(b"\r\n%s: %s" % header for header in response.headers.raw_items())
+        return Response(
+            response.status_code, bytes(content), cached=CACHE_HIT_HEADER_PATTERN.search(lines.lower()) is not None
+        )
+
+    async def _next_event(self) -> object:
+        try:
+            while (event := self._parser.next_event()) is h11.NEED_DATA:
+                self._parser.receive_data(await self._read())
+        except h11.RemoteProtocolError as error:
+            _, closed = self._parser.trailing_data
+            if closed:
+                raise EOFError("the connection was closed before the response was complete") from error
+            raise ProtocolError("the response to the probe is not HTTP/1.x") from error
+        return event

@@ -1,0 +1,172 @@
+"""The interface to the in-cluster prober, a small static binary that runs in any image.
+
+prober.c is its source and documents its arguments and log format. `build` compiles it.
+"""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import h11
+import msgspec
+
+from evenkeel.chaos.clients.prober import grpc, http
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.inside import build
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.transport import parse_address
+from evenkeel.kube.artifacts import cache, pypi
+from evenkeel.kube.artifacts.tools import ArtifactError, Progress
+
+INTERVAL_S = 0.1  # between log lines, and the minimum between probes; as in prober.c
+MAX_EXPECTED_BYTES = 255
+MAX_REQUEST_BYTES = 1 << 16
+MAX_TARGETS = 64  # for one prober process
+RESOLV_CONF = "/etc/resolv.conf"
+REQUESTS_FILE = "/evenkeel-requests/requests"
+FORMAT = "evenkeel-inside/1"
+
+
+def architectures() -> list[str]:
+    """Return the supported architectures, named as nodes report them: amd64 and arm64."""
+    return sorted(build.COMPILER_TARGETS)
+
+
+def binary(architecture: str, progress: Progress = lambda message: None) -> Path:
+    """Return the path of the prober's binary for an architecture.
+
+    A released wheel has it, and so has a checkout after `make prober`. Otherwise it is compiled into the cache, once;
+    concurrent callers wait for the same build.
+
+    Raises:
+        ArtifactError: The binary must be compiled, and that fails.
+    """
+    shipped = build.binary_path(architecture)
+    if build.is_up_to_date(shipped):
+        return shipped
+    builds = cache.cache_root() / f"prober-{architecture}"
+    home = builds / cache.key([build.build_id()])
+    try:
+        cache.ensure_entry_with_lock(home, builds, progress, lambda staging: _compile(architecture, staging, progress))
+    except (ArtifactError, build.BuildError, OSError) as error:
+        raise ArtifactError(
+            f"the in-cluster prober for {architecture} could not be built: {error}. "
+            "Evenkeel's released wheel and its image include the prober"
+        ) from error
+    return build.binary_path(architecture, home)
+
+
+def _compile(architecture: str, directory: Path, progress: Progress) -> None:
+    """Compile the binary into `directory`. A missing compiler is downloaded, and deleted afterwards."""
+    compiling = f"compiling the in-cluster prober for {architecture}, once (about a minute)"
+    if build.compiler_is_installed():
+        progress(compiling)
+        build.compile_binary(architecture, directory)
+        return
+    progress(f"downloading the compiler for the in-cluster prober (ziglang {build.ZIG_VERSION}, from PyPI)")
+    with tempfile.TemporaryDirectory(dir=directory) as packages:  # 400 MB: too large for a /tmp in memory
+        if problem := pypi.install(build.COMPILER_LOCK, Path(packages)):
+            raise build.BuildError(
+                f"the compiler could not be downloaded ({problem}); "
+                f"install ziglang=={build.ZIG_VERSION} in Evenkeel's Python environment"
+            )
+        progress(compiling)
+        build.compile_binary(architecture, directory, Path(packages))
+
+
+def arguments(
+    key: str, lasts_s: float, targets: Sequence[Target], resolver: str = RESOLV_CONF, requests: str = REQUESTS_FILE
+) -> list[str]:
+    """Return the program's arguments, which hold no part of a request. `key` identifies its log.
+
+    URLs begin with http, grpc, tcp or dns. `requests` is the path of a file with the `request_entry` of each target.
+    """
+    argv = [key, str(round(lasts_s)), resolver, requests]
+    for target in targets:
+        url = urlsplit(target.url)
+        argv += [url.scheme, url.hostname or "", target.expect if url.scheme == "dns" else str(url.port)]
+    return argv
+
+
+def request_entry(target: Target) -> bytes:
+    """Return the target's part of the requests file. It holds headers and body, so it may be a secret.
+
+    Raises:
+        ValueError: The program can't send the request or check the response as the target defines them.
+    """
+    request = b"" if target.url.startswith("dns:") else _encode_request(target)
+    expected = target.expect.encode()
+    if len(expected) > MAX_EXPECTED_BYTES:
+        raise ValueError(
+            f"the in-cluster prober supports an expected text of at most {MAX_EXPECTED_BYTES} bytes; shorten it"
+        )
+    if len(request) > MAX_REQUEST_BYTES:
+        raise ValueError(
+            f"the in-cluster prober supports requests of at most {MAX_REQUEST_BYTES} bytes; "
+            "shorten the probe's headers or body"
+        )
+    interval = round(target.interval_s * 1e6)
+    timeout = round(target.timeout_s * 1e6)
+    return (
+        b"%d %d %d %d %d %d\n" % (interval, timeout, *target.good_status, len(request), len(expected))
+        + request
+        + expected
+    )
+
+
+def _encode_request(target: Target) -> bytes:
+    address = parse_address(target.url)
+    if address.protocol == "grpc":
+        return grpc.start_health_check(target, address).data_to_send()
+    if address.protocol == "http":
+        return http.encode(h11.Connection(h11.CLIENT), target, address, target.body.encode())
+    return target.body.encode()
+
+
+class LogError(Exception):
+    """The log was written by another prober, or the prober did not start."""
+
+
+class LogLine(msgspec.Struct, frozen=True):
+    """One line of the prober's log. Times are seconds since the prober started."""
+
+    number: int
+    written_at: float
+    samples: list[Sample]
+
+
+def parse_log(text: str, key: str) -> list[LogLine]:
+    """Parse the complete lines of a log, or of its tail.
+
+    Truncated and garbled lines are skipped, so their probes count as not sent.
+
+    Raises:
+        LogError: The log has another prober's key, or the prober did not start.
+    """
+    lines = []
+    complete_text, _, _ = text.rpartition("\n")
+    for line in complete_text.splitlines():
+        first_field, _, rest = line.partition(" ")
+        if first_field == FORMAT:
+            if rest != key:
+                raise LogError(
+                    "the results in the probe pod's log can't be used: "
+                    "they don't carry the key that this run gave its prober"
+                )
+        elif first_field.isdigit():
+            written, *probes = rest.split(" ")
+            try:
+                lines.append(LogLine(int(first_field), int(written) / 1e6, [_parse_sample(probe) for probe in probes]))
+            except ValueError:
+                continue
+        elif not lines and line:
+            raise LogError(f"the in-cluster prober did not start: {line[:200]}")
+    return lines
+
+
+def _parse_sample(probe: str) -> Sample:
+    target, seq, outcome, status, due, sent, ended = map(int, probe.split(","))
+    return Sample(seq, due / 1e6, sent / 1e6, ended / 1e6, Outcome(outcome), status, target)

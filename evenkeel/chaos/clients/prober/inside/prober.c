@@ -1,0 +1,590 @@
+/*
+ * Probes services from inside a cluster on a fixed schedule, and logs the outcome of each probe.
+ *
+ *     prober KEY SECONDS RESOLV_CONF REQUESTS [KIND HOST PORT]...
+ *
+ * KEY          identifies this process's log.
+ * SECONDS      is how long it runs.
+ * RESOLV_CONF  is the path of the pod's /etc/resolv.conf, which names the cluster's DNS server and domain.
+ * REQUESTS     is a file, because a request may contain a secret. For each target it has a line
+ *              "INTERVAL TIMEOUT MIN_STATUS MAX_STATUS REQUEST_SIZE EXPECTED_SIZE", followed by the bytes of the
+ *              request and of the expected text.
+ * KIND         dns: HOST is a name, and PORT is the address that it must resolve to.
+ *              tcp: the connection must be accepted. If there is a request or an expected text, a response that
+ *              contains the text must follow.
+ *              http: the response must be complete, with an accepted status and with the expected text in its body.
+ *              grpc: the request opens HTTP/2 with a health check on stream 1, which must return SERVING.
+ * HOST         is an IP address, or a name that is resolved again for every probe. The cluster's domain is appended
+ *              to a name that ends in .svc.
+ *
+ * The binary is static: it needs no library, shell or file from its image. Its standard output is the container's log,
+ * which stays on the node if the API server or this process fails. The first line is "evenkeel-inside/1 KEY". A line
+ * follows every 100 ms, even if no probe has finished:
+ *
+ *     LINE_NUMBER NOW [TARGET,SEQ,OUTCOME,STATUS,DUE,SENT,FINISHED]...
+ *
+ * Times are microseconds since the start by CLOCK_BOOTTIME, which can't be set and keeps running during a suspend.
+ * Outcomes are those of evenkeel/chaos/clients/prober/sample.py. Probes are sent when they are due, without waiting for earlier ones.
+ * A probe that is more than one interval late is not sent, and is logged as SKIPPED.
+ */
+#define _GNU_SOURCE
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { OK = 0, REFUSED = 1, RESET = 2, TIMEOUT = 3, UNREACHABLE = 4, NAME = 5, STATUS = 7, PROTOCOL = 8, CLOSED = 9,
+       CONTENT = 11, TOO_LARGE = 12, NOT_SERVING = 13, UNSEEN = 252, SKIPPED = 254, PENDING = -1 };
+enum { MIN_INTERVAL_US = 100000, MAX_TIMEOUT_US = 10000000, START_DELAY_US = 50000 };
+enum { MAX_TARGETS = 64, MAX_PROBES = MAX_TARGETS * (MAX_TIMEOUT_US / MIN_INTERVAL_US + 2) };
+enum { FIXED_ARGUMENTS = 5, ARGUMENTS_PER_TARGET = 3 };
+enum { MAX_EXPECTED = 255, READ_SIZE = 1 << 16, MAX_RESPONSE = 4 << 20 }; /* bytes */
+
+enum state { FREE, RESOLVING, CONNECTING, READING };
+enum part { STATUS_LINE, HEADER, BODY, CHUNK_SIZE, CHUNK, CHUNK_END, TRAILER }; /* of an HTTP response */
+enum { DNS_PORT = 53, A = 1, AAAA = 28 };
+
+struct target {
+	const char *kind, *host, *expected_address, *request, *expected;
+	size_t request_size, expected_size;
+	int interval, timeout, min_status, max_status;
+	uint16_t port;
+	int64_t due;
+	uint32_t seq;
+};
+
+struct probe {
+	enum state state;
+	enum part part;
+	int fd, target, status, chunked;
+	int matched; /* the expected text was in the response */
+	uint32_t seq;
+	int64_t due, sent;
+	int64_t remaining; /* bytes of the body, chunk or frame still to be read; -1: until the connection closes */
+	size_t written, received, length, tail_size;
+	char line[128];  /* the first `length` bytes of the current line, or of an HTTP/2 frame */
+	char tail[MAX_EXPECTED]; /* the last `tail_size` bytes of the body, or the gRPC message */
+};
+
+static struct target targets[MAX_TARGETS];
+static struct probe probes[MAX_PROBES];
+static struct probe *first_unused = probes; /* this slot and all later ones have never been used */
+static int target_count;
+static struct sockaddr_storage nameserver;
+static char cluster_domain[256]; /* with a leading dot */
+static int64_t start_time;
+
+static char output[1 << 18], log_line[1 << 16];
+static size_t output_size, log_line_size;
+static unsigned long line_number;
+
+static int64_t now(void)
+{
+	struct timespec clock;
+	clock_gettime(CLOCK_BOOTTIME, &clock);
+	return clock.tv_sec * 1000000LL + clock.tv_nsec / 1000 - start_time;
+}
+
+/* Writes a log line without blocking, so that a slow reader can't delay probes. A dropped line leaves a numbering gap. */
+static void flush_log(void)
+{
+	char prefix[64];
+	size_t size = (size_t)snprintf(prefix, sizeof prefix, "%lu %lld", line_number++, (long long)now());
+	if (output_size + size + log_line_size + 1 <= sizeof output) {
+		memcpy(output + output_size, prefix, size);
+		memcpy(output + output_size + size, log_line, log_line_size);
+		output_size += size + log_line_size;
+		output[output_size++] = '\n';
+	}
+	log_line_size = 0;
+	ssize_t written = write(1, output, output_size);
+	if (written > 0) {
+		output_size -= (size_t)written;
+		memmove(output, output + written, output_size);
+	}
+}
+
+static void log_probe(int target, uint32_t seq, int outcome, int status, int64_t due, int64_t sent)
+{
+	if (sizeof log_line - log_line_size < 128)
+		flush_log();
+	log_line_size += (size_t)snprintf(log_line + log_line_size, sizeof log_line - log_line_size,
+	    " %d,%u,%d,%d,%lld,%lld,%lld", target, seq, outcome, status, (long long)due, (long long)sent,
+	    (long long)now());
+}
+
+static void finish_probe(struct probe *probe, int outcome)
+{
+	/* This process was not running when the timeout expired, so the response may or may not have been in time. */
+	if (outcome == OK && now() - probe->sent > targets[probe->target].timeout)
+		outcome = UNSEEN;
+	log_probe(probe->target, probe->seq, outcome, probe->status, probe->due, probe->sent);
+	if (probe->fd >= 0)
+		close(probe->fd);
+	probe->state = FREE;
+}
+
+static int outcome_for_errno(int error)
+{
+	switch (error) {
+	case ECONNREFUSED: return REFUSED;
+	case ECONNRESET: case EPIPE: return RESET;
+	case ETIMEDOUT: return TIMEOUT;
+	default: return UNREACHABLE;
+	}
+}
+
+static int parse_address(const char *text, uint16_t port, struct sockaddr_storage *address)
+{
+	struct sockaddr_in *ipv4 = (struct sockaddr_in *)address;
+	struct sockaddr_in6 *ipv6 = (struct sockaddr_in6 *)address;
+	memset(address, 0, sizeof *address);
+	if (inet_pton(AF_INET, text, &ipv4->sin_addr) == 1) {
+		ipv4->sin_family = AF_INET;
+		ipv4->sin_port = htons(port);
+	} else if (inet_pton(AF_INET6, text, &ipv6->sin6_addr) == 1) {
+		ipv6->sin6_family = AF_INET6;
+		ipv6->sin6_port = htons(port);
+	}
+	return address->ss_family != 0;
+}
+
+static void connect_to(struct probe *probe, const struct sockaddr_storage *destination, int type)
+{
+	socklen_t size = destination->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+	probe->fd = socket(destination->ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (probe->fd < 0)
+		finish_probe(probe, SKIPPED); /* this process has reached a resource limit */
+	else if (connect(probe->fd, (const struct sockaddr *)destination, size) < 0 && errno != EINPROGRESS)
+		finish_probe(probe, outcome_for_errno(errno));
+}
+
+/* Writes the DNS query for the target's host name. Returns its size, or 0 if the name is invalid. */
+static size_t build_dns_query(const struct probe *probe, unsigned char *query)
+{
+	char name[512];
+	const char *host = targets[probe->target].host;
+	size_t length = strlen(host), offset = 12;
+	int in_cluster = length > 4 && !strcmp(host + length - 4, ".svc");
+	if (snprintf(name, sizeof name, "%s%s", host, in_cluster ? cluster_domain : "") > 253)
+		return 0;
+	memset(query, 0, 12);
+	query[0] = (unsigned char)(probe->seq >> 8), query[1] = (unsigned char)probe->seq;
+	query[2] = query[5] = 1; /* recursion desired; one question */
+	for (char *label = strtok(name, "."); label; label = strtok(NULL, ".")) {
+		size_t size = strlen(label);
+		if (size > 63)
+			return 0;
+		query[offset++] = (unsigned char)size;
+		memcpy(query + offset, label, size);
+		offset += size;
+	}
+	memcpy(query + offset, "\0\0\0\0\1", 5);
+	query[offset + 2] = nameserver.ss_family == AF_INET ? A : AAAA;
+	return offset + 5;
+}
+
+static size_t skip_dns_name(const unsigned char *data, size_t offset, size_t size)
+{
+	while (offset < size && data[offset] && data[offset] < 192)
+		offset += data[offset] + 1u;
+	return offset + (offset < size && data[offset] ? 2 : 1);
+}
+
+/* Reads a DNS response and connects to its first address, as most clients do. A dns target only checks the addresses. */
+static void read_dns_response(struct probe *probe)
+{
+	unsigned char data[4096], query[512];
+	struct sockaddr_storage resolved, expected;
+	const struct target *config = &targets[probe->target];
+	size_t size = build_dns_query(probe, query);
+	ssize_t received = recv(probe->fd, data, sizeof data, 0);
+	if (received < 0 && errno == EAGAIN)
+		return;
+	if (received < 0) {
+		finish_probe(probe, outcome_for_errno(errno));
+		return;
+	}
+	if ((size_t)received < size || memcmp(data, query, 2) || !(data[2] & 128) ||
+	    memcmp(data + 12, query + 12, size - 12))
+		return; /* not the response to this query */
+	int record_count = data[6] << 8 | data[7], has_address = 0;
+	int is_dns_target = !strcmp(config->kind, "dns");
+	parse_address(config->expected_address, 0, &expected);
+	size_t address_size = nameserver.ss_family == AF_INET ? 4 : 16;
+	for (size_t offset = size; record_count-- > 0;) {
+		offset = skip_dns_name(data, offset, (size_t)received);
+		if (offset + 10 > (size_t)received)
+			break;
+		size_t length = (size_t)(data[offset + 8] << 8 | data[offset + 9]);
+		if (offset + 10 + length > (size_t)received)
+			break;
+		if (data[offset] == 0 && data[offset + 1] == (address_size == 4 ? A : AAAA) && length == address_size) {
+			char text[INET6_ADDRSTRLEN];
+			inet_ntop(nameserver.ss_family, data + offset + 10, text, sizeof text);
+			parse_address(text, config->port, &resolved);
+			has_address = 1;
+			if (!is_dns_target)
+				break;
+			((struct sockaddr_in *)&resolved)->sin_port = 0;
+			if (!memcmp(&resolved, &expected, sizeof resolved)) {
+				finish_probe(probe, OK);
+				return;
+			}
+		}
+		offset += 10 + length;
+	}
+	if (!has_address || is_dns_target) {
+		finish_probe(probe, has_address ? CONTENT : NAME);
+		return;
+	}
+	close(probe->fd);
+	probe->state = CONNECTING;
+	connect_to(probe, &resolved, SOCK_STREAM);
+}
+
+static void start_probe(int target, int64_t sent)
+{
+	struct target *config = &targets[target];
+	struct sockaddr_storage destination;
+	unsigned char query[512];
+	struct probe *probe = probes;
+	while (probe < probes + MAX_PROBES && probe->state != FREE)
+		probe++;
+	if (probe == probes + MAX_PROBES) {
+		log_probe(target, config->seq, SKIPPED, 0, config->due, sent);
+		return;
+	}
+	if (probe == first_unused)
+		first_unused++;
+	*probe = (struct probe){.state = CONNECTING, .fd = -1, .target = target, .seq = config->seq,
+	    .due = config->due, .sent = sent};
+	if (strcmp(config->kind, "dns") && parse_address(config->host, config->port, &destination)) {
+		connect_to(probe, &destination, SOCK_STREAM);
+		return;
+	}
+	size_t size = build_dns_query(probe, query);
+	if (!size || !nameserver.ss_family) {
+		finish_probe(probe, NAME);
+		return;
+	}
+	probe->state = RESOLVING;
+	connect_to(probe, &nameserver, SOCK_DGRAM);
+	if (probe->state == RESOLVING && send(probe->fd, query, size, 0) < 0)
+		finish_probe(probe, outcome_for_errno(errno));
+}
+
+static void send_request(struct probe *probe)
+{
+	const struct target *config = &targets[probe->target];
+	int error = 0;
+	socklen_t size = sizeof error;
+	getsockopt(probe->fd, SOL_SOCKET, SO_ERROR, &error, &size);
+	if (error || (!config->request_size && !config->expected_size)) {
+		finish_probe(probe, error ? outcome_for_errno(error) : OK);
+		return;
+	}
+	ssize_t sent = send(probe->fd, config->request + probe->written, config->request_size - probe->written,
+	    MSG_NOSIGNAL);
+	if (sent < 0 && errno != EAGAIN) {
+		finish_probe(probe, outcome_for_errno(errno));
+		return;
+	}
+	probe->written += sent > 0 ? (size_t)sent : 0;
+	if (probe->written == config->request_size)
+		probe->state = READING;
+}
+
+/* Searches the next piece of a body for the expected text, which may span several pieces. */
+static void search_expected(struct probe *probe, const char *data, size_t size)
+{
+	static char joined[MAX_EXPECTED + READ_SIZE];
+	const struct target *config = &targets[probe->target];
+	if (probe->matched)
+		return;
+	memcpy(joined, probe->tail, probe->tail_size);
+	memcpy(joined + probe->tail_size, data, size);
+	size += probe->tail_size;
+	probe->matched = memmem(joined, size, config->expected, config->expected_size) != NULL;
+	probe->tail_size = size < config->expected_size ? size : config->expected_size;
+	memcpy(probe->tail, joined + size - probe->tail_size, probe->tail_size);
+}
+
+/* The three parsers take the next piece of a response, of size 0 at its end, and return an outcome or PENDING. */
+static int parse_tcp(struct probe *probe, const char *data, size_t size)
+{
+	if (!size)
+		return probe->received ? CONTENT : CLOSED;
+	search_expected(probe, data, size);
+	return probe->matched ? OK : PENDING;
+}
+
+static int http_complete(const struct probe *probe)
+{
+	const struct target *config = &targets[probe->target];
+	if (probe->status < config->min_status || probe->status > config->max_status)
+		return STATUS;
+	return probe->matched || !config->expected_size ? OK : CONTENT;
+}
+
+/* Returns the number at the start of a field, or a negative value if there is none. */
+static int64_t parse_number(const char *text, int base)
+{
+	char *rest;
+	int64_t value = strtoll(text, &rest, base);
+	return rest != text && strchr(" \t;", *rest) ? value : -1;
+}
+
+/* Decides what follows the headers. Source: RFC 9112, section 6.3. */
+static int http_headers_end(struct probe *probe)
+{
+	if (probe->status < 200) {
+		probe->part = STATUS_LINE;
+		return probe->status == 101 ? PROTOCOL : PENDING;
+	}
+	if (probe->status == 204 || probe->status == 304 || !strncmp(targets[probe->target].request, "HEAD ", 5))
+		return http_complete(probe);
+	probe->part = probe->chunked ? CHUNK_SIZE : BODY;
+	return probe->chunked || probe->remaining ? PENDING : http_complete(probe);
+}
+
+static int http_line(struct probe *probe, const char *text)
+{
+	switch (probe->part) {
+	case STATUS_LINE:
+		if (sscanf(text, "HTTP/1.%*1d %3d", &probe->status) != 1 || probe->status < 100)
+			return PROTOCOL;
+		probe->remaining = -1;
+		probe->chunked = 0;
+		probe->part = HEADER;
+		return PENDING;
+	case HEADER:
+		if (!strncasecmp(text, "transfer-encoding:", 18))
+			probe->chunked = strcasestr(text, "chunked") != NULL;
+		if (!strncasecmp(text, "content-length:", 15)) {
+			int64_t length = parse_number(text + 15, 10);
+			if (length < 0 || (probe->remaining >= 0 && probe->remaining != length))
+				return PROTOCOL;
+			probe->remaining = length;
+		}
+		return *text ? PENDING : http_headers_end(probe);
+	case CHUNK_SIZE:
+		probe->remaining = parse_number(text, 16);
+		probe->part = probe->remaining ? CHUNK : TRAILER;
+		return probe->remaining < 0 ? PROTOCOL : PENDING;
+	case CHUNK_END:
+		probe->part = CHUNK_SIZE;
+		return *text ? PROTOCOL : PENDING;
+	default:
+		return *text ? PENDING : http_complete(probe);
+	}
+}
+
+static int parse_http(struct probe *probe, const char *data, size_t size)
+{
+	if (!size)
+		return probe->part == BODY && probe->remaining < 0 ? http_complete(probe) : CLOSED;
+	int outcome = PENDING;
+	for (size_t offset = 0, consumed; offset < size && outcome == PENDING; offset += consumed) {
+		consumed = 1;
+		if (probe->part == BODY || probe->part == CHUNK) {
+			consumed = size - offset;
+			if (probe->remaining >= 0) {
+				consumed = (size_t)probe->remaining < consumed ? (size_t)probe->remaining : consumed;
+				probe->remaining -= (int64_t)consumed;
+			}
+			search_expected(probe, data + offset, consumed);
+			if (!probe->remaining && probe->part == BODY)
+				outcome = http_complete(probe);
+			else if (!probe->remaining)
+				probe->part = CHUNK_END;
+		} else if (data[offset] == '\n') {
+			probe->line[probe->length] = 0;
+			probe->length = 0;
+			outcome = http_line(probe, probe->line);
+		} else if (data[offset] != '\r' && probe->length < sizeof probe->line - 1) {
+			probe->line[probe->length++] = data[offset];
+		}
+	}
+	return outcome;
+}
+
+/* Headers are compressed and are not read: a call that fails has no message. Source: RFC 9113, sections 4.1 and 6. */
+static int parse_grpc(struct probe *probe, const char *data, size_t size)
+{
+	enum { DATA = 0, HEADERS = 1, RST_STREAM = 3, SETTINGS = 4 };
+	enum { END_STREAM = 1, ACK = 1, FRAME_HEADER = 9, MAX_FRAME = 1 << 14 };
+	static const char serving[] = {0, 0, 0, 0, 2, 8, 1}, ack[FRAME_HEADER] = {0, 0, 0, SETTINGS, ACK};
+	const unsigned char *frame = (const unsigned char *)probe->line;
+	for (size_t offset = 0; offset < size; offset++) {
+		if (probe->length < FRAME_HEADER) {
+			probe->line[probe->length++] = data[offset];
+			if (probe->length < FRAME_HEADER)
+				continue;
+			probe->remaining = frame[0] << 16 | frame[1] << 8 | frame[2];
+			if (probe->remaining > MAX_FRAME)
+				return PROTOCOL;
+		} else {
+			probe->remaining--;
+			if (frame[3] == DATA && probe->tail_size < sizeof probe->tail)
+				probe->tail[probe->tail_size++] = data[offset];
+		}
+		if (probe->remaining)
+			continue;
+		int type = frame[3], flags = frame[4];
+		probe->length = 0;
+		if (type == SETTINGS && !(flags & ACK))
+			send(probe->fd, ack, sizeof ack, MSG_NOSIGNAL);
+		if (type == RST_STREAM)
+			return RESET;
+		if (type == DATA && flags & END_STREAM)
+			return NOT_SERVING; /* without trailers there is no gRPC status */
+		if (type == HEADERS && flags & END_STREAM)
+			return probe->tail_size == sizeof serving &&
+			    !memcmp(probe->tail, serving, sizeof serving) ? OK : NOT_SERVING;
+	}
+	return size ? PENDING : CLOSED;
+}
+
+static void read_response(struct probe *probe)
+{
+	static char data[READ_SIZE];
+	const char *kind = targets[probe->target].kind;
+	int outcome = PENDING;
+	while (outcome == PENDING) {
+		ssize_t received = recv(probe->fd, data, sizeof data, 0);
+		if (received < 0 && errno == EAGAIN)
+			return;
+		probe->received += received > 0 ? (size_t)received : 0;
+		if (received < 0)
+			outcome = outcome_for_errno(errno);
+		else if (probe->received > MAX_RESPONSE)
+			outcome = TOO_LARGE;
+		else if (!strcmp(kind, "http"))
+			outcome = parse_http(probe, data, (size_t)received);
+		else if (!strcmp(kind, "grpc"))
+			outcome = parse_grpc(probe, data, (size_t)received);
+		else
+			outcome = parse_tcp(probe, data, (size_t)received);
+	}
+	finish_probe(probe, outcome);
+}
+
+/* Reads the next entry of REQUESTS; returns 0 when it is missing or invalid. */
+static int read_request(FILE *file, struct target *config)
+{
+	int fields = fscanf(file, "%d %d %d %d %zu %zu", &config->interval, &config->timeout, &config->min_status,
+	    &config->max_status, &config->request_size, &config->expected_size);
+	if (fields != 6 || fgetc(file) != '\n' || config->interval < MIN_INTERVAL_US ||
+	    config->timeout > MAX_TIMEOUT_US || config->expected_size > MAX_EXPECTED)
+		return 0;
+	size_t size = config->request_size + config->expected_size;
+	char *data = calloc(size + 1, 1);
+	if (!data || fread(data, 1, size, file) != size)
+		return 0;
+	config->request = data;
+	config->expected = data + config->request_size;
+	return 1;
+}
+
+/* Reads the DNS server's address, and the cluster's domain from "search NAMESPACE.svc.DOMAIN svc.DOMAIN DOMAIN". */
+static void read_resolv_conf(const char *path)
+{
+	char text[1024];
+	FILE *file = fopen(path, "re");
+	while (file && fgets(text, sizeof text, file)) {
+		char *word = strtok(text, " \t\n");
+		int is_nameserver = word && !strcmp(word, "nameserver"), is_search = word && !strcmp(word, "search");
+		while ((is_nameserver || is_search) && (word = strtok(NULL, " \t\n"))) {
+			char *port = strchr(word, '#'); /* ADDRESS#PORT as in dig and dnsmasq; a real file has no port */
+			if (port)
+				*port++ = 0;
+			if (is_nameserver && !nameserver.ss_family)
+				parse_address(word, port ? (uint16_t)atoi(port) : DNS_PORT, &nameserver);
+			if (is_search && !strncmp(word, "svc.", 4))
+				snprintf(cluster_domain, sizeof cluster_domain, "%s", word + 3);
+		}
+	}
+	if (file)
+		fclose(file);
+}
+
+int main(int argc, char **argv)
+{
+	static struct pollfd polled[MAX_PROBES];
+	static struct probe *polled_probes[MAX_PROBES];
+	target_count = (argc - FIXED_ARGUMENTS) / ARGUMENTS_PER_TARGET;
+	if (target_count < 1 || (argc - FIXED_ARGUMENTS) % ARGUMENTS_PER_TARGET || target_count > MAX_TARGETS) {
+		fputs("usage: prober KEY SECONDS RESOLV_CONF REQUESTS [KIND HOST PORT]...\nbuild ID " BUILD_ID "\n",
+		    stderr);
+		return 4;
+	}
+	start_time = now();
+	read_resolv_conf(argv[3]);
+	FILE *requests = fopen(argv[4], "re");
+	for (int i = 0; i < target_count; i++) {
+		char **arguments = argv + FIXED_ARGUMENTS + i * ARGUMENTS_PER_TARGET;
+		targets[i] = (struct target){.kind = arguments[0], .host = arguments[1],
+		    .expected_address = arguments[2], .port = (uint16_t)atoi(arguments[2])};
+		targets[i].due = START_DELAY_US + MIN_INTERVAL_US * i / target_count;
+		if (!requests || !read_request(requests, &targets[i])) {
+			fprintf(stderr, "prober: can't read request %d of %s\n", i + 1, argv[4]);
+			return 4;
+		}
+	}
+	fcntl(1, F_SETFL, fcntl(1, F_GETFL) | O_NONBLOCK);
+	output_size = (size_t)snprintf(output, sizeof output, "evenkeel-inside/1 %.200s\n", argv[1]);
+	int64_t end_time = atoll(argv[2]) * 1000000, last_flush = 0;
+	for (int64_t loop_time = now(); loop_time < end_time; loop_time = now()) {
+		int64_t next_wakeup = last_flush + MIN_INTERVAL_US;
+		int polled_count = 0;
+		for (int i = 0; i < target_count; i++) {
+			struct target *config = &targets[i];
+			for (; config->due <= loop_time; config->due += config->interval, config->seq++) {
+				if (loop_time - config->due > config->interval)
+					log_probe(i, config->seq, SKIPPED, 0, config->due, loop_time);
+				else
+					start_probe(i, loop_time);
+			}
+			next_wakeup = config->due < next_wakeup ? config->due : next_wakeup;
+		}
+		for (struct probe *probe = probes; probe < first_unused; probe++) {
+			if (probe->state == FREE)
+				continue;
+			polled[polled_count] = (struct pollfd){.fd = probe->fd,
+			    .events = probe->state == CONNECTING ? POLLOUT : POLLIN};
+			polled_probes[polled_count++] = probe;
+			int64_t deadline = probe->sent + targets[probe->target].timeout;
+			next_wakeup = deadline < next_wakeup ? deadline : next_wakeup;
+		}
+		int64_t wait_us = next_wakeup - now();
+		struct timespec wait = {.tv_nsec = wait_us > 0 ? wait_us * 1000 : 0};
+		ppoll(polled, (nfds_t)polled_count, &wait, NULL);
+		for (int i = 0; i < polled_count; i++) { /* read what has arrived before checking the timeout */
+			struct probe *probe = polled_probes[i];
+			if (polled[i].revents && probe->state == RESOLVING)
+				read_dns_response(probe);
+			else if (polled[i].revents && probe->state == CONNECTING)
+				send_request(probe);
+			else if (polled[i].revents && probe->state == READING)
+				read_response(probe);
+			if (probe->state != FREE && now() - probe->sent >= targets[probe->target].timeout)
+				finish_probe(probe, TIMEOUT);
+		}
+		if (now() - last_flush >= MIN_INTERVAL_US) {
+			flush_log();
+			last_flush = now();
+		}
+	}
+	flush_log();
+	return 0;
+}

@@ -1,0 +1,255 @@
+"""Defines the result of one probe, and reads and writes the samples file.
+
+The file is JSON Lines: the `Header`, one array for each probe in order of completion, and an end marker with the
+checksum of everything before it. Only a prober that was stopped regularly writes the end marker. Times are seconds on
+the monotonic clock, which all processes of this machine share; the header relates it to the wall clock.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import time
+import zlib
+from collections.abc import Iterator, Sequence
+from enum import IntEnum
+from pathlib import Path
+
+import msgspec
+
+from evenkeel.base.confidentiality import private_files
+from evenkeel.base.timing.clock import since_boot_s
+from evenkeel.chaos.clients.prober.config import Target
+
+FORMAT = "evenkeel.samples/v3"
+
+
+class Outcome(IntEnum):
+    """The outcome of a probe: a success, a kind of failure, or a reason why it is inconclusive."""
+
+    OK = 0
+    REFUSED = 1  # nothing listens on the port
+    RESET = 2  # the connection was torn down
+    TIMEOUT = 3  # no response in time
+    UNREACHABLE = 4  # no route, host down
+    NAME = 5  # the name did not resolve
+    TLS = 6  # the handshake failed
+    STATUS = 7  # the status code is not an accepted one
+    PROTOCOL = 8  # the response is malformed, or in another protocol
+    CLOSED = 9  # the connection ended before the response was complete
+    OTHER = 10
+    CONTENT = 11  # the response lacks the expected text
+    TOO_LARGE = 12  # the response is larger than the prober reads
+    NOT_SERVING = 13  # a gRPC health check returned an error, or another status than SERVING
+    UNAUTHORIZED = 250  # the API server rejected the cluster credentials, as it does once they have expired
+    NO_PROXY = 251  # the proxy before the API server could not be used
+    UNSEEN = 252  # the prober was stalled at the timeout, so the response may or may not have been in time
+    CACHED = 253  # a cache responded, so the backend's state is unknown
+    SKIPPED = 254  # not sent: the prober itself was late by more than an interval
+    ABANDONED = 255  # still pending when the prober was stopped
+
+    @property
+    def conclusive(self) -> bool:
+        """Return whether the outcome is a success or failure of the target, rather than a gap in the measurement."""
+        return self < Outcome.UNAUTHORIZED
+
+
+FAILURE_MESSAGES = {
+    Outcome.REFUSED: "connection refused",
+    Outcome.RESET: "connection reset",
+    Outcome.TIMEOUT: "timed out",
+    Outcome.UNREACHABLE: "host unreachable",
+    Outcome.NAME: "host not found",
+    Outcome.TLS: "TLS failed",
+    Outcome.PROTOCOL: "response in another protocol, or malformed",
+    Outcome.CLOSED: "connection closed without a response",
+    Outcome.CONTENT: "response without the expected text",
+    Outcome.TOO_LARGE: "response too large",
+    Outcome.NOT_SERVING: "gRPC health check did not return SERVING",
+}
+
+
+class Sample(msgspec.Struct, frozen=True, array_like=True):
+    """The result of one probe. Times are seconds on the monotonic clock."""
+
+    seq: int
+    scheduled: float
+    started: float
+    finished: float
+    outcome: Outcome
+    status: int = 0
+    target: int = 0  # the index into `Header.targets`
+
+    @property
+    def ok(self) -> bool:
+        """Return whether the probe succeeded."""
+        return self.outcome is Outcome.OK
+
+    @property
+    def latency(self) -> float:
+        """Return the seconds from sending the probe until it finished."""
+        return self.finished - self.started
+
+
+class Header(msgspec.Struct, frozen=True, kw_only=True):
+    """The first line of a samples file."""
+
+    format: str = FORMAT
+    began: float  # the monotonic clock
+    wall: float  # Unix time at the same instant
+    targets: list[Target]
+
+
+class _EndMarker(msgspec.Struct, frozen=True):
+    checksum: int
+    suspended_s: float
+
+
+class Recording(msgspec.Struct, frozen=True, kw_only=True):
+    """The targets and samples of one samples file."""
+
+    targets: Sequence[Target]
+    samples: dict[str, list[Sample]]  # by target, in order of schedule
+    began: float = 0.0  # the header's start time, which identifies the file
+    suspended_s: float | None = None  # how long the machine was suspended; None: the file has no end marker
+
+
+class SamplesError(Exception):
+    """The file is not a samples file, or was modified after it was written."""
+
+
+def by_target(samples: Sequence[Sample], targets: Sequence[Target]) -> dict[str, list[Sample]]:
+    """Group the samples by target name, in order of schedule.
+
+    Raises:
+        IndexError: A sample belongs to none of the targets.
+    """
+    by_name: dict[str, list[Sample]] = {target.name: [] for target in targets}
+    by_index = list(by_name.values())
+    for sample in sorted(samples, key=lambda sample: sample.seq):
+        by_index[sample.target].append(sample)
+    return by_name
+
+
+_sample_decoder = msgspec.json.Decoder(Sample)
+
+
+def read(path: Path) -> Recording:
+    """Read a samples file, which may still be growing. An incomplete last line is ignored.
+
+    Raises:
+        SamplesError: The file is not a samples file, or was modified.
+        OSError: The file can't be read.
+    """
+    data = path.read_bytes()
+    line, _, rest = data[: data.rfind(b"\n") + 1].partition(b"\n")
+    try:
+        header = msgspec.json.decode(line, type=Header)
+    except msgspec.MsgspecError as error:
+        raise SamplesError(
+            f"{path}: the first line is not a samples header ({error}); use a file that a prober has written"
+        ) from error
+    if header.format != FORMAT:
+        raise SamplesError(
+            f"{path}: format {header.format!r}, wanted {FORMAT!r}; use the version of Evenkeel that wrote it"
+        )
+    records, mark, end = rest.partition(b"{")  # only the end marker has a brace
+    suspended_s = None
+    try:
+        if mark:
+            end_marker = msgspec.json.decode(mark + end, type=_EndMarker)
+            if end_marker.checksum != zlib.crc32(line + b"\n" + records):
+                raise ValueError("the checksum at the end of the file does not match its content")
+            suspended_s = end_marker.suspended_s
+        samples = by_target(_sample_decoder.decode_lines(records), header.targets)
+    except (msgspec.MsgspecError, IndexError, ValueError) as error:
+        raise SamplesError(f"{path}: samples were changed after the prober had written them ({error})") from error
+    return Recording(targets=header.targets, samples=samples, began=header.began, suspended_s=suspended_s)
+
+
+def stream(path: Path) -> Iterator[Sample]:
+    """Yield the samples of a file in order of completion, without holding them in memory.
+
+    Raises:
+        SamplesError: The file was modified, or has no end marker. The samples before that point are yielded first.
+        OSError: The file can't be read.
+    """
+    with path.open("rb") as file:
+        checksum = zlib.crc32(file.readline())
+        try:
+            for line in file:
+                if line.startswith(b"{"):
+                    if msgspec.json.decode(line, type=_EndMarker).checksum == checksum:
+                        return
+                    break
+                checksum = zlib.crc32(line, checksum)
+                yield _sample_decoder.decode(line)
+        except msgspec.MsgspecError:
+            pass
+    raise SamplesError(f"{path}: the samples are incomplete, or were changed after the prober had written them")
+
+
+class Writer:
+    """A buffered writer of a samples file.
+
+    A partial write raises `OSError`, so that missing samples end the prober instead of going unnoticed.
+    """
+
+    def __init__(self, path: Path, targets: Sequence[Target]) -> None:
+        """Create the file. Only the user may read it, because it shows which addresses were probed, and when."""
+        flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_APPEND | os.O_NOFOLLOW | os.O_CLOEXEC
+        self._file = os.open(path, flags, private_files.FILE_MODE)
+        os.fchmod(self._file, private_files.FILE_MODE)  # the file may have existed before
+        self._path = path
+        self._checksum = 0
+        self._suspended_at_start_s = suspended_s()
+        self._pending: list[Sample] = []
+        self.began = time.monotonic()
+        self._write([Header(began=self.began, wall=time.time(), targets=[target.public for target in targets])])
+
+    def add(self, sample: Sample) -> None:
+        """Buffer a sample until the next flush."""
+        self._pending.append(sample)
+
+    def flush(self) -> None:
+        """Write the buffered samples with a single system call."""
+        pending = self._pending
+        self._pending = []
+        self._write(pending)
+
+    def end(self) -> None:
+        """Write the buffered samples and the end marker. Nothing may be written afterwards."""
+        self.flush()
+        self._write([_EndMarker(self._checksum, round(suspended_s() - self._suspended_at_start_s, 3))])
+
+    def close(self) -> None:
+        """Close the file without flushing."""
+        os.close(self._file)
+
+    def _write(self, lines: Sequence[msgspec.Struct]) -> None:
+        data = msgspec.json.Encoder().encode_lines(lines)
+        self._checksum = zlib.crc32(data, self._checksum)
+        if os.write(self._file, data) < len(data):
+            raise OSError(f"{self._path}: only part of the samples could be written; is the disk full?")
+
+
+def write_recording(path: Path, recording: Recording) -> None:
+    """Write a complete recording, such as one from an in-cluster client, to a samples file.
+
+    Raises:
+        OSError: The file can't be written.
+    """
+    with contextlib.closing(Writer(path, recording.targets)) as writer:
+        for samples in recording.samples.values():
+            for sample in samples:
+                writer.add(sample)
+        writer.end()
+
+
+def suspended_s() -> float:
+    """Return the seconds that this machine has been suspended since it booted.
+
+    Probes are timed by the monotonic clock, which stops during a suspend. A suspend therefore leaves no gap between
+    samples, and is detected by comparing that clock with the time since boot.
+    """
+    return since_boot_s() - time.monotonic()

@@ -1,0 +1,143 @@
+"""Sends probes on a fixed schedule, without waiting for earlier responses (an open loop).
+
+A hanging target therefore accumulates pending probes (timeout / interval of them) instead of blocking the prober, and
+the measured outage does not depend on how long the first request waited.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import time
+from collections.abc import Callable
+
+from evenkeel.chaos.clients.prober import api, grpc, http, transport
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.kube.connection.endpoint import Endpoint
+
+TIMER_TOLERANCE_S = 0.0005  # the loop's timers count whole milliseconds: half of one early is on time
+CONNECTION_TYPES: dict[str, type[transport.Connection]] = {
+    "http": http.HttpConnection,
+    "grpc": grpc.GrpcConnection,
+    "tcp": transport.TcpConnection,
+}
+
+
+def prepare(target: Target) -> None:
+    """Check that the target's request can be sent, and load its certificates before any probe is timed.
+
+    Raises:
+        ValueError: The URL, the method, a header or a TLS file can't be used. The message has no credentials.
+    """
+    address = transport.parse_address(target.url)
+    http.request_head(target, address, 0)
+    if address.protocol == "grpc":
+        grpc.start_health_check(target, address)
+    if address.tls:
+        try:
+            transport.tls_context(target.tls, address.protocol)
+        except OSError as error:
+            raise ValueError(
+                f"the CA, the client certificate or its key can't be loaded: {error}; "
+                "check that they are readable PEM files"
+            ) from error
+
+
+class ProbeScheduler:
+    """A scheduler that sends one target's probes and records their outcomes."""
+
+    def __init__(self, number: int, target: Target, record: Callable[[Sample], None]) -> None:
+        self._number = number
+        self._target = target
+        self._record = record
+        self._address = transport.parse_address(target.url)
+        self._expected = target.expect.encode()
+        self._idle: list[transport.Connection] = []
+        self._in_flight: set[asyncio.Task[None]] = set()
+        self._endpoint: Endpoint | None = None
+
+    def set_endpoint(self, endpoint: Endpoint | None) -> None:
+        """Send further probes with the endpoint's credentials, if the target is on the API server."""
+        if not self._target.api:
+            return
+        tls = self._target.tls
+        self._target = api.with_endpoint(self._target, endpoint)
+        self._endpoint = endpoint
+        while self._idle and self._target.tls != tls:  # a connection keeps the certificate that it began with
+            self._idle.pop().drop()
+
+    async def run(self, first_due: float) -> None:
+        """Send probes until cancelled. The first is due at `first_due` on the monotonic clock."""
+        for seq in itertools.count():
+            due = first_due + seq * self._target.interval_s
+            now = time.monotonic()
+            while due - now > TIMER_TOLERANCE_S:
+                await asyncio.sleep(due - now)
+                now = time.monotonic()
+            if now - due > self._target.interval_s:
+                self._record(Sample(seq, due, now, now, Outcome.SKIPPED, target=self._number))
+                continue
+            probe = asyncio.create_task(self._probe(seq, due))
+            self._in_flight.add(probe)
+            probe.add_done_callback(self._in_flight.discard)
+
+    async def stop(self) -> None:
+        """Wait up to the target's timeout for pending probes, then cancel the rest."""
+        for timeout_s in (self._target.timeout_s + 0.1, 1.0):
+            if self._in_flight:
+                _, late = await asyncio.wait(self._in_flight, timeout=timeout_s)
+                for probe in late:
+                    probe.cancel()
+
+    async def _probe(self, seq: int, due: float) -> None:
+        started = time.monotonic()
+        connection = None
+        status = 0
+        tls = self._target.tls
+        try:
+            async with asyncio.timeout(self._target.timeout_s):
+                connection = await self._connection()
+                response = await connection.request(self._target, self._address, self._body(seq))
+            status = response.status
+            outcome = self._classify(response, started)
+        except asyncio.CancelledError:
+            outcome = Outcome.ABANDONED
+        except Exception as error:
+            outcome = transport.classify_error(error)
+        self._record(Sample(seq, due, started, time.monotonic(), outcome, status, self._number))
+        if connection is not None:
+            if self._target.reuse and connection.usable and self._target.tls == tls:
+                self._idle.append(connection)
+            else:
+                connection.drop()
+
+    async def _connection(self) -> transport.Connection:
+        while self._idle:
+            connection = self._idle.pop(0)
+            if connection.usable:
+                return connection
+            connection.drop()
+        if self._endpoint is not None and self._endpoint.proxy:
+            reader, writer = await api.connect_by_proxy(self._endpoint, self._target, self._address)
+        else:
+            reader, writer = await transport.connect(self._target, self._address)
+        return CONNECTION_TYPES[self._address.protocol](reader, writer)
+
+    def _body(self, seq: int) -> bytes:
+        body = self._target.body
+        return (body.replace("{seq}", str(seq)) if self._target.substitute_seq else body).encode()
+
+    def _classify(self, response: transport.Response, started: float) -> Outcome:
+        low, high = self._target.good_status
+        if api.rejects_credentials(self._target, response):
+            return Outcome.UNAUTHORIZED
+        if response.cached:
+            return Outcome.CACHED
+        if not low <= response.status <= high:
+            return Outcome.STATUS
+        if not response.serving:
+            return Outcome.NOT_SERVING
+        if time.monotonic() - started > self._target.timeout_s:
+            return Outcome.UNSEEN  # this process did not run, or the timeout would have ended the wait
+        return Outcome.OK if self._expected in response.body else Outcome.CONTENT

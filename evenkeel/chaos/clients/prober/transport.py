@@ -1,0 +1,184 @@
+"""What the prober's protocols share: addresses, TCP and TLS connections, responses, and kinds of failure."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+import ssl
+from abc import ABC, abstractmethod
+from functools import cache
+from string import punctuation
+from urllib.parse import quote, urlsplit
+
+import msgspec
+
+from evenkeel.base.confidentiality import redact
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.kube.connection.proxy import ProxyError
+from evenkeel.kube.tls import Tls
+
+MAX_RESPONSE = 4 << 20
+"""The maximum size of a response in bytes. An endless response would use up the memory and time of all other probes."""
+
+_PROTOCOLS = {"http": "http", "https": "http", "grpc": "grpc", "grpcs": "grpc", "tcp": "tcp"}
+_PORTS = {"http": 80, "https": 443, "grpcs": 443}
+
+
+class ProtocolError(Exception):
+    """The response does not follow the probe's protocol."""
+
+
+class TooLargeError(Exception):
+    """The response is larger than `MAX_RESPONSE`."""
+
+
+class Address(msgspec.Struct, frozen=True):
+    """The parts of a target's URL, in ASCII."""
+
+    protocol: str  # http, grpc or tcp
+    host: str
+    port: int
+    tls: bool
+    path: str  # with the query
+
+    @property
+    def authority(self) -> str:
+        """Return the Host header: IPv6 in brackets, and without the default port (RFC 9110, section 4.2.3)."""
+        host = f"[{self.host}]" if ":" in self.host else self.host
+        return host if self.port == (443 if self.tls else 80) else f"{host}:{self.port}"
+
+
+def parse_address(url: str) -> Address:
+    """Split an http, https, grpc, grpcs or tcp URL.
+
+    Raises:
+        ValueError: The scheme is unknown, or the host or a required port is missing. The message has no credentials.
+    """
+    try:
+        parts = urlsplit(url)
+        host = (parts.hostname or "").encode("idna").decode()
+        port = parts.port or _PORTS.get(parts.scheme)
+    except ValueError:  # its message may contain a part of the password
+        parts = urlsplit("")
+        host = ""
+        port = None
+    if parts.scheme not in _PROTOCOLS or not host or not port:
+        raise ValueError(
+            f"{redact.address(url)!r} can't be probed; write http(s)://host/path, grpc(s)://host:port or tcp://host:port"
+        )
+    path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
+    secure = parts.scheme in ("https", "grpcs")
+    return Address(_PROTOCOLS[parts.scheme], host, port, secure, quote(path, safe=punctuation))
+
+
+@cache
+def tls_context(tls: Tls, protocol: str) -> ssl.SSLContext:
+    """Return the client context for these settings. It is cached because loading a trust store is slow.
+
+    Raises:
+        OSError: A certificate or key file can't be used.
+    """
+    context = tls.context()
+    if protocol == "grpc":
+        context.set_alpn_protocols(["h2"])
+    return context
+
+
+async def connect(target: Target, address: Address) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+    """Open a connection with the target's own TLS settings.
+
+    Raises:
+        OSError: Name resolution, the connection or the handshake failed.
+    """
+    if not address.tls:
+        return await asyncio.open_connection(address.host, address.port)
+    context = tls_context(target.tls, address.protocol)
+    name = target.tls.server_name or address.host
+    return await asyncio.open_connection(address.host, address.port, ssl=context, server_hostname=name)
+
+
+class Response(msgspec.Struct, frozen=True):
+    """A complete response. Protocols without an HTTP status have 200."""
+
+    status: int = 200
+    body: bytes = b""
+    cached: bool = False  # its headers indicate a cache hit
+    serving: bool = True  # False: a gRPC health check returned anything but SERVING
+
+
+class Connection(ABC):
+    """An open connection that carries one request at a time."""
+
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._reader = reader
+        self._writer = writer
+        self._reusable = False
+        self._received = 0
+
+    @property
+    def usable(self) -> bool:
+        """Return whether the connection can carry another request."""
+        return self._reusable and not self._reader.at_eof() and not self._writer.is_closing()
+
+    def drop(self) -> None:
+        """Close the connection without waiting for anything to be sent."""
+        self._writer.transport.abort()
+
+    async def request(self, target: Target, address: Address, body: bytes) -> Response:
+        """Send the target's request with this body, and read the whole response.
+
+        Raises:
+            EOFError: The peer closed the connection before the response was complete.
+            ProtocolError: The response is malformed.
+            TooLargeError: The response is larger than `MAX_RESPONSE`.
+            OSError: The connection failed.
+        """
+        self._reusable = False
+        self._received = 0
+        return await self._exchange(target, address, body)
+
+    @abstractmethod
+    async def _exchange(self, target: Target, address: Address, body: bytes) -> Response: ...
+
+    async def _read(self) -> bytes:
+        data = await self._reader.read(1 << 16)
+        self._received += len(data)
+        if self._received > MAX_RESPONSE:
+            raise TooLargeError
+        return data
+
+
+class TcpConnection(Connection):
+    """A TCP probe: it only connects, or sends the body and reads until the expected text or the end of the stream."""
+
+    async def _exchange(self, target: Target, address: Address, body: bytes) -> Response:
+        expected = target.expect.encode()
+        if not body and not expected:
+            return Response()
+        self._writer.write(body)
+        received = await self._read()
+        if not received:
+            raise EOFError("the connection was closed without a response")
+        while expected not in received and (more := await self._read()):
+            received += more
+        return Response(body=received)
+
+
+_OUTCOMES: dict[type[Exception], Outcome] = {
+    ProxyError: Outcome.NO_PROXY,
+    TimeoutError: Outcome.TIMEOUT,
+    ConnectionRefusedError: Outcome.REFUSED,
+    ssl.SSLError: Outcome.TLS,
+    ConnectionError: Outcome.RESET,
+    EOFError: Outcome.CLOSED,
+    ProtocolError: Outcome.PROTOCOL,
+    TooLargeError: Outcome.TOO_LARGE,
+    socket.gaierror: Outcome.NAME,
+    OSError: Outcome.UNREACHABLE,
+}
+
+
+def classify_error(error: Exception) -> Outcome:
+    """Return the kind of failure that an exception of a probe stands for."""
+    return next((outcome for kind, outcome in _OUTCOMES.items() if isinstance(error, kind)), Outcome.OTHER)

@@ -1,0 +1,280 @@
+"""A probe pod inside the cluster, whose samples are read from its log during and after the experiment.
+
+The pod keeps probing while the API is down, and its log stays on the node, so missed lines can be read later. Outages
+are measured on the pod's clock. The offset to the local clock comes from the log: every line in a response was written
+before that response arrived.
+
+No image is pulled: the pod uses an image that its node already has, and gets the prober from a ConfigMap.
+"""
+
+from __future__ import annotations
+
+import math
+import secrets
+import threading
+import time
+from base64 import b64encode
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from evenkeel.base import progress
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.clients import helper_pods
+from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.inside import LogError
+from evenkeel.chaos.clients.prober.sample import Recording, Sample, by_target
+from evenkeel.chaos.clients.probes import routes
+from evenkeel.chaos.clients.probes.placements import Placement
+from evenkeel.chaos.safety import run_namespace
+from evenkeel.chaos.safety.preflight import allow
+from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError, resource_path
+
+RUN_ID_LABEL = "evenkeel.dev/client-of"  # its value is the run's id; it selects the probe pods for reading and deletion
+LABELS = {"app.kubernetes.io/managed-by": "evenkeel"}  # of every probe pod; a NetworkPolicy can select them
+PERMISSIONS = (
+    *allow("create list deletecollection", "pods", "", NAMESPACE),
+    *allow("get", "pods/log", "", NAMESPACE),
+)
+"""The permissions for probe pods, in addition to those for ConfigMaps that every experiment has."""
+SECRET_PERMISSIONS = allow("create deletecollection", "secrets", "", NAMESPACE)
+"""Only for the policy's probes, whose requests reach the pod in a Secret."""
+
+SERVICE_ACCOUNT_TIMEOUT_S = 10.0  # a namespace just made has no service account yet
+PROBE_POD_ADVICE = (
+    "exempt the namespace {} from that policy, or disable in-cluster probes with `inside: []` in the policy"
+)
+CPU_LIMIT = "200m"  # ten times its request, so that it is not throttled
+POLL_S = 0.3
+FINAL_LOG_READ_TIMEOUT_S = 20.0  # for a client's node to respond again after the recovery
+LOG_OVERLAP_LINES = 50  # lines that each poll reads again
+WHOLE_LOG_TAIL_LINES = 1_000_000  # more than any log has
+
+
+class Client:
+    """A probe pod and the thread that reads its log from `start` to `read_back`. `recording` is thread-safe."""
+
+    def __init__(self, rest: Rest, run: str, placement: Placement, targets: Sequence[Target], file: Path) -> None:
+        """Prepare a client without creating its pod. `file` is where its samples are saved afterwards."""
+        self.node = placement.name
+        self.file = file
+        self.targets = targets
+        self.log_problem = ""  # why the log is incomplete; empty if it is complete
+        self.clock_error_s = math.inf
+        self._rest = rest
+        self._run = run
+        self._placement = placement
+        self._key = secrets.token_hex(8)  # identifies this prober's output in the log
+        self.pod = f"client-{self._key[:10]}"
+        self._lines: dict[int, inside.LogLine] = {}
+        self._clock_offset = math.inf  # the prober's start on our monotonic clock
+        self._lock = threading.Lock()
+        self._stop = threading.Event()
+        self._poll_s, self._timeout_s = POLL_S, POLL_TIMEOUT_S
+        self._thread = threading.Thread(target=self._poll_log, name=f"client-{self.node}", daemon=True)
+
+    def create_pod(self, lasts_s: float, *, evictable: bool = False) -> None:
+        """Create the pod, which probes for up to `lasts_s` seconds, and its ConfigMap and Secret.
+
+        An `evictable` pod neither blocks nor delays a drain of its node.
+
+        Raises:
+            ArtifactError: The prober can't be built.
+            RestError: A request failed. If a policy rejected the pod, the message includes a remedy.
+        """
+        placement = self._placement
+        address = f"[{placement.address}]" if ":" in placement.address else placement.address
+        targets = [
+            msgspec.structs.replace(target, url=target.url.replace(routes.NODE_PLACEHOLDER, address))
+            for target in self.targets
+        ]
+        files = {"prober": b64encode(inside.binary(placement.architecture, progress.report).read_bytes()).decode()}
+        requests = {"requests": b64encode(b"".join(map(inside.request_entry, targets))).decode()}
+        confidential = any(target.from_profile for target in targets)
+        source = {"secret": {"secretName": self.pod}} if confidential else {"configMap": {"name": self.pod}}
+        program, pod = helper_pods.render_manifest(
+            Path(__file__).with_suffix(".yaml"),
+            name=self.pod,
+            labels={RUN_ID_LABEL: self._run, **LABELS},
+            files=files if confidential else files | requests,
+            requests_volume={"name": "requests", **source},
+            node=self.node,
+            longest_s=round(lasts_s) + 60,
+            image=placement.image,
+            command=["/evenkeel/prober", *inside.arguments(self._key, lasts_s, targets)],
+        )
+        if placement.pull_secrets:
+            pod["spec"]["imagePullSecrets"] = [{"name": name} for name in placement.pull_secrets]
+        created = self._rest.post(resource_path("configmaps", placement.namespace), program)
+        if evictable:
+            _make_evictable(pod, msgspec.json.decode(created, type=Object))
+        if confidential:
+            secret = {"apiVersion": "v1", "kind": "Secret", "metadata": program["metadata"], "data": requests}
+            self._rest.post(resource_path("secrets", placement.namespace), secret)
+        for _ in attempts(SERVICE_ACCOUNT_TIMEOUT_S, every_s=0.2):
+            try:
+                self._rest.post(resource_path("pods", placement.namespace), pod)
+                return
+            except RestError as error:
+                last_error = error
+                if "must specify limits.cpu" in str(error):  # a ResourceQuota demands it
+                    pod["spec"]["containers"][0]["resources"]["limits"]["cpu"] = CPU_LIMIT
+                elif "serviceaccount" not in str(error):
+                    break
+        if last_error.status in (400, 403, 422):
+            remedy = PROBE_POD_ADVICE.format(placement.namespace)
+            raise RestError(f"the cluster rejects the in-cluster probe pod: {last_error}. To go on, {remedy}")
+        raise last_error
+
+    def read_pod(self) -> Pod | None:
+        """Return the current state of the pod, or None if it is gone. Raises `RestError` if the request fails."""
+        pods = self._rest.items(
+            resource_path("pods", self._placement.namespace), Pod, {"labelSelector": f"{RUN_ID_LABEL}={self._run}"}
+        )
+        return next((pod for pod in pods if pod.name == self.pod), None)
+
+    def fits_node(self) -> bool:
+        """Return whether the program is known to run there. One for another architecture is briefly Running too."""
+        if not self._placement.architecture_guessed:
+            return True
+        with suppress(RestError, LogError):
+            self.read_log()
+        return bool(self._lines)
+
+    def delete(self) -> None:
+        """Delete the pod without a grace period, and its ConfigMap and Secret. Raises `RestError`."""
+        query = {"fieldSelector": f"metadata.name={self.pod}"}  # the permissions are for collections
+        confidential = any(target.from_profile for target in self.targets)
+        for kind in ("pods", "configmaps", *(["secrets"] if confidential else [])):
+            self._rest.delete(resource_path(kind, self._placement.namespace), query, {"gracePeriodSeconds": 0})
+
+    def start(self, poll_s: float = POLL_S, timeout_s: float = POLL_TIMEOUT_S) -> None:
+        """Start reading the pod's log in the background, every `poll_s` seconds."""
+        self._poll_s, self._timeout_s = poll_s, timeout_s
+        self._thread.start()
+
+    def stop(self) -> None:
+        """Stop reading the pod's log. The pod keeps running."""
+        self._stop.set()
+        if self._thread.is_alive():
+            self._thread.join(POLL_TIMEOUT_S * 3)
+
+    def _poll_log(self) -> None:
+        while not self._stop.wait(self._poll_s):
+            try:
+                self.read_log()
+            except (ClusterError, LogError) as error:  # expected while the fault affects the API
+                self.log_problem = str(error)
+
+    def read_log(self, lines: int = 0) -> None:
+        """Read the last `lines` lines of the log, or by default those written since the previous read.
+
+        Raises:
+            RestError: The request failed.
+            LogError: The log can't be parsed.
+        """
+        requested = time.monotonic()
+        missed = math.ceil((requested - self.last_line_at) / inside.INTERVAL_S) if self._lines else 0
+        path = resource_path("pods", self._placement.namespace, self.pod, "log")
+        text = self._rest.request(
+            "GET", path, {"tailLines": lines or missed + LOG_OVERLAP_LINES}, timeout_s=self._timeout_s
+        )
+        responded = time.monotonic()
+        parsed = inside.parse_log(text.decode(errors="replace"), self._key)
+        with self._lock:
+            self._lines |= {line.number: line for line in parsed}
+            if parsed and responded - parsed[-1].written_at < self._clock_offset:
+                self._clock_offset = responded - parsed[-1].written_at
+                # The next line was not there yet: it is written an interval later.
+                self.clock_error_s = responded - requested + inside.INTERVAL_S
+        self.log_problem = ""
+
+    @property
+    def last_line_at(self) -> float:
+        """The local monotonic time at which the newest line was written, or negative infinity if there is none."""
+        with self._lock:
+            return self._clock_offset + self._lines[max(self._lines)].written_at if self._lines else -math.inf
+
+    def recording(self) -> Recording:
+        """Return the samples read so far, with their times converted to the local monotonic clock."""
+        with self._lock:
+            offset = self._clock_offset
+            samples = [sample for line in self._lines.values() for sample in line.samples]
+        converted = [
+            Sample(s.seq, offset + s.scheduled, offset + s.started, offset + s.finished, s.outcome, s.status, s.target)
+            for s in samples
+            if s.target < len(self.targets)  # else its line is garbled
+        ]
+        return Recording(targets=self.targets, samples=by_target(converted, self.targets))
+
+    def forget(self, before: float) -> None:
+        """Free the lines that were written before the local monotonic time `before`, except the newest."""
+        with self._lock:
+            newest = max(self._lines, default=0)
+            self._lines = {
+                number: line
+                for number, line in self._lines.items()
+                if number == newest or self._clock_offset + line.written_at >= before
+            }
+
+    def read_back(self, until: float) -> None:
+        """Read the whole log up to the monotonic time `until`. If it stays incomplete, `log_problem` says why."""
+        self.stop()
+        ended = ""
+        for _ in attempts(FINAL_LOG_READ_TIMEOUT_S, POLL_S):
+            try:
+                pod = self.read_pod()
+                if pod is None:
+                    ended = "its pod was deleted"
+                elif pod.finished:
+                    ended = f"its pod ended: {helper_pods.pod_state(pod)}"
+                self.read_log(WHOLE_LOG_TAIL_LINES)
+            except (RestError, LogError) as error:
+                self.log_problem = str(error)
+            if ended or self.last_line_at >= until:
+                break
+        if self.last_line_at < until:
+            self.log_problem = ended or self.log_problem or "its log ends too early"
+        elif missing := max(self._lines) + 1 - len(self._lines):
+            self.log_problem = f"{missing} lines of its log are gone, as when a node begins a new file"
+
+
+def _make_evictable(pod: dict[str, Any], config_map: Object) -> None:
+    """Change a pod's manifest so that no drain refuses it or waits for it, not even that of an unreachable node.
+
+    Source: Kubernetes documentation, "kubectl drain", which needs --force for a pod without a controller; and the
+    Cluster Autoscaler's FAQ, "What types of pods can prevent CA from removing a node?".
+    """
+    owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": config_map.name, "uid": config_map.metadata.uid}
+    pod["metadata"]["ownerReferences"] = [owner | {"controller": True}]
+    pod["metadata"]["annotations"] = {"cluster-autoscaler.kubernetes.io/safe-to-evict": "true"}
+    pod["spec"]["terminationGracePeriodSeconds"] = 0
+
+
+@rollback_action("delete-probe-pods")
+def remove(cluster: Cluster, run: str) -> None:
+    """Delete a run's probe pods without a grace period, and their ConfigMaps. Missing objects are ignored."""
+    rest = Rest.for_cluster(cluster)
+    query = {"labelSelector": f"{RUN_ID_LABEL}={run}"}
+    namespace = run_namespace.namespace(cluster)
+    rest.delete(resource_path("pods", namespace), query, {"gracePeriodSeconds": 0}, timeout_s=30.0)
+    rest.delete(resource_path("configmaps", namespace), query, timeout_s=30.0)
+
+
+@rollback_action("delete-probe-secrets")
+def remove_requests(cluster: Cluster, run: str) -> None:
+    """Delete the Secrets with the requests of a run's clients, if there are any."""
+    Rest.for_cluster(cluster).delete(
+        resource_path("secrets", run_namespace.namespace(cluster)),
+        {"labelSelector": f"{RUN_ID_LABEL}={run}"},
+        timeout_s=30.0,
+    )

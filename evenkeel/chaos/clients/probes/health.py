@@ -1,0 +1,79 @@
+"""A workload's own health checks: the default probes, and how a user's request is distinguished from them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+from urllib.parse import quote, unquote
+
+import msgspec
+
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.kube.objects.pod import PodTemplate, Probe
+
+CONVENTIONAL_PATHS = ("/healthz", "/livez", "/readyz", "/health")
+
+
+class HealthCheck(NamedTuple):
+    """The scheme and path of a probe's URL. For gRPC the path is the name of the service."""
+
+    scheme: str
+    path: str
+
+
+def health_check_at_port(port: int | str, template: PodTemplate) -> HealthCheck | None:
+    """Return the plain HTTP or gRPC check that kubelets send to this container port, if there is one.
+
+    Liveness comes first: a terminating pod may report that it is not ready, and serve on until every proxy knows.
+    """
+    number = port_number(port, template)
+    for _, probe in _probes(template, "liveness", "readiness"):
+        get = probe.http_get
+        if get is not None and get.scheme == "HTTP" and not get.host and port_number(get.port, template) == number:
+            return HealthCheck("http", "/" + get.path.removeprefix("/"))
+        if probe.grpc is not None and probe.grpc.port == number:
+            return HealthCheck("grpc", "/" + quote(probe.grpc.service or ""))
+    return None
+
+
+def port_number(port: int | str, template: PodTemplate) -> int:
+    """Return the number of a container port that may be given by name, or 0 if no port has that name."""
+    if isinstance(port, int):
+        return port
+    ports = (container_port for container in template.spec.containers or () for container_port in container.ports or ())
+    return next((container_port.container_port for container_port in ports if container_port.name == port), 0)
+
+
+def classify_target(target: Target, template: PodTemplate, *, by_user: bool) -> Target:
+    """Return the target with `probe` and `functional` filled in.
+
+    It is functional only if the user defined it, and it is more than a connect or a health check.
+    """
+    probe = target.request
+    functional = False
+    if target.protocol == "http":
+        role = _role(target.path, template) if target.method in ("GET", "HEAD") else ""
+        probe += f" ({role} path)" if role else ""
+        functional = not role
+    elif target.protocol == "tcp":
+        functional = bool(target.body and target.expect)
+    return msgspec.structs.replace(target, probe=probe, functional=by_user and functional)
+
+
+def _role(path: str, template: PodTemplate) -> str:
+    """Return which health check a path belongs to, also behind a gateway's prefix; empty for none."""
+    probes = _probes(template, "readiness", "liveness", "startup")
+    paths = [(role, probe.http_get.path) for role, probe in probes if probe.http_get is not None]
+    paths += [("health", probe_path) for probe_path in CONVENTIONAL_PATHS]
+    return next((role for role, probe_path in paths if _normalize(path).endswith(_normalize(probe_path))), "")
+
+
+def _normalize(path: str) -> str:
+    return "/" + unquote(path.partition("?")[0]).strip("/")
+
+
+def _probes(template: PodTemplate, *roles: str) -> Iterator[tuple[str, Probe]]:
+    for role in roles:
+        for container in template.spec.containers or ():
+            if probe := getattr(container, f"{role}_probe"):
+                yield role, probe

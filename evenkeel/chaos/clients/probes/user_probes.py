@@ -1,0 +1,286 @@
+"""Turns the requests that a user defined, in the policy or by --app-url, into targets of the probers."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+from pathlib import Path
+from urllib.parse import quote, urlsplit
+
+import msgspec
+
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.profile.fields import Probe, Profile, Secret
+from evenkeel.chaos.clients.prober import http, inside
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.schedule import prepare
+from evenkeel.chaos.clients.probes import health, routes
+from evenkeel.chaos.clients.probes.api_server import api_target
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.kube.objects.networking import Service, ServicePort
+from evenkeel.kube.objects.pod import PodTemplate
+from evenkeel.kube.rest import RestError, resource_path
+from evenkeel.kube.tls import Tls
+
+SERVICE_PROXY = re.compile(r"/api/v1/namespaces/[^/]+/services/[^/]+/proxy(?=[/?]|$)")
+COMPUTED_HEADERS = {"content-length", "transfer-encoding"}
+
+
+class ProbeError(ValueError):
+    """A probe can't be sent as it is defined. The message names it, and holds no secret."""
+
+
+class ProfileProbes(msgspec.Struct):
+    """The targets for the policy's probes, split by whether they are sent from inside or outside the cluster."""
+
+    inside: list[Target] = []
+    outside: list[Target] = []
+    unmatched_services: list[str] = []  # Services with probes that lead to none of the experiment's applications
+
+
+def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
+    """Return the targets for the Services in front of the applications under test. Secrets are read here.
+
+    Raises:
+        ProbeError: A Service or port does not exist, or a probe can't be sent as it is defined.
+        RestError: A Service or workload can't be read.
+    """
+    resolved = ProfileProbes()
+    if not profile.probes:
+        return resolved
+    templates = {app: application.workload(context.rest, app).spec.template for app in context.applications}
+    for key, probes in profile.probes.items():
+        service = _service(context, key)
+        neighbours = [app for app in templates if key.startswith(f"{app.namespace}/")]
+        backend = next(
+            (app for app in neighbours if service is not None and routes.selects(service, templates[app])), None
+        )
+        if service is None or backend is None:
+            resolved.unmatched_services.append(key)
+            continue
+        for number, probe in enumerate(probes, 1):
+            name = f"{key} #{number}" if len(probes) > 1 else key
+            try:
+                request = _request(probe, name, str(backend), key)
+                if probe.url:
+                    resolved.outside.append(_by_url(context, probe, request, templates[backend]))
+                elif probe.service_proxy:
+                    url = _proxy_path(probe, backend.namespace, service)
+                    proxied = msgspec.structs.replace(request, name=f"service-proxy {name}", url=url)
+                    resolved.outside.append(_outside(context, proxied, templates[backend], by_user=True))
+                else:
+                    resolved.inside += _inside(context, probe, request, service, backend.namespace, templates[backend])
+            except ValueError as error:
+                raise ProbeError(f"probe {number} of {key} in the policy: {error}") from error
+    return resolved
+
+
+def from_options(context: ExperimentContext, settings: Settings) -> list[Target]:
+    """Return the targets for --app-url, or for the provider's own URL: on new and, with HTTP, on reused connections.
+
+    Raises:
+        ProbeError: The URL, a header or the CA can't be used.
+        RestError: The workload can't be read.
+    """
+    if not settings.app_url and (settings.app_header or settings.app_ca):
+        raise ProbeError(
+            "--app-header and --app-ca need --app-url; define in-cluster requests under `probes` in the policy"
+        )
+    if not context.external_url:
+        return []
+    # A provider's URL leads to its reference application, whatever --app names.
+    backend = context.applications[0] if settings.app_url else Settings().applications[0]
+    try:
+        target = Target(
+            name="app",
+            kind="app",
+            application=str(backend),
+            service=backend.service and f"{backend.namespace}/{backend.service}",
+            url=context.external_url,
+            headers=_header_options(settings.app_header),
+            tls=Tls(ca_file=_file(settings.app_ca)),
+            expect=settings.app_expect,
+            interval_s=1 / settings.app_rate,
+        )
+        target = _outside(context, target, context.workload().spec.template, by_user=bool(settings.app_url))
+    except ValueError as error:
+        raise ProbeError(f"--app-url {redact.address(context.external_url)}: {error}") from error
+    if target.protocol != "http":
+        return [target]
+    return [target, msgspec.structs.replace(target, name="app-reused", reuse=True)]
+
+
+def _service(context: ExperimentContext, key: str) -> Service | None:
+    """Return the Service; None for one in a namespace that has no application under test and may not be read."""
+    namespace, _, name = key.partition("/")
+    try:
+        services = {item.name: item for item in context.rest.items(resource_path("services", namespace), Service)}
+    except RestError as error:
+        if error.status == 403 and all(item.namespace != namespace for item in context.applications):
+            return None
+        raise
+    require_service(key, services)
+    return services[name]
+
+
+def require_service(key: str, names: Collection[str]) -> None:
+    """Raise `ProbeError` unless `key`, which is NAMESPACE/NAME, is among the `names` of that namespace's Services."""
+    namespace, _, name = key.partition("/")
+    if name not in names:
+        others = ", ".join(sorted(names)[:10]) or "none"
+        raise ProbeError(
+            f"the policy has probes for {key}, which is not a Service; "
+            f"correct the name. Services in {namespace}: {others}"
+        )
+
+
+def _port(probe: Probe, service: Service) -> ServicePort:
+    ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
+    matching = [port for port in ports if probe.port is None or str(probe.port) in (str(port.port), port.name)]
+    if len(matching) == 1:
+        return matching[0]
+    choices = ", ".join(f"{port.port} ({port.name})" if port.name else str(port.port) for port in ports) or "none"
+    problem = (
+        "`port` must name one TCP port of the Service"
+        if probe.port is None
+        else f"the probe's `port` {probe.port} is not a TCP port of the Service"
+    )
+    raise ValueError(f"{problem}; the Service has {choices}")
+
+
+def _request(probe: Probe, name: str, backend: str, service: str) -> Target:
+    """Return the probe as a target without a URL."""
+    headers = {header: _text(value) for header, value in probe.headers.items()}
+    if probe.bearer_token:
+        headers["Authorization"] = f"Bearer {probe.bearer_token.read()}"
+    if probe.username:
+        headers["Authorization"] = http.basic_auth(probe.username, _text(probe.password or ""))
+    return Target(
+        name=name,
+        kind="app",
+        application=backend,
+        service=service,
+        url="",
+        method=probe.method or "GET",
+        headers=headers,
+        body=_text(probe.body),
+        substitute_seq=False,
+        good_status=probe.statuses,
+        expect=probe.expect_text,
+        interval_s=1 / probe.rate,
+        timeout_s=probe.timeout_s,
+        from_profile=True,
+    )
+
+
+def _inside(
+    context: ExperimentContext, probe: Probe, request: Target, service: Service, namespace: str, template: PodTemplate
+) -> list[Target]:
+    addresses = routes.addresses(service, _port(probe, service), namespace, template)
+    path = probe.path or "/" + quote(probe.grpc_service)
+    targets = [
+        msgspec.structs.replace(request, name=f"{route} {request.name}", url=f"{probe.protocol}://{address}{path}")
+        for route, address in addresses.items()
+        if route in context.internal_routes
+    ]
+    if not targets:
+        needed = " or ".join(addresses) or "a route to this Service"
+        raise ValueError(
+            f"the probe can't be sent from inside the cluster: the policy's `inside` list leaves out {needed}; "
+            "add it there, or give the probe a `url` or `service_proxy`"
+        )
+    for target in targets:
+        _check(target)
+        inside.request_entry(target)
+    return [health.classify_target(target, template, by_user=True) for target in targets]
+
+
+def _by_url(context: ExperimentContext, probe: Probe, request: Target, template: PodTemplate) -> Target:
+    tls = Tls(
+        ca_file=_file(probe.ca_file),
+        cert_file=_file(probe.cert_file),
+        key_file=_file(probe.key_file),
+        server_name=probe.server_name or None,
+        verify=not probe.insecure_skip_verify,
+    )
+    target = msgspec.structs.replace(request, name=f"app {request.name}", url=probe.url, tls=tls)
+    return _outside(context, target, template, by_user=True)
+
+
+def _proxy_path(probe: Probe, namespace: str, service: Service) -> str:
+    address = f"{probe.service_proxy}:{service.name}:{_port(probe, service).port}"
+    return f"{resource_path('services', namespace)}/{address}/proxy{probe.path or '/'}"
+
+
+def _outside(context: ExperimentContext, target: Target, template: PodTemplate, *, by_user: bool) -> Target:
+    """Return the checked and classified target. Only a URL of the API's service proxy gets the cluster's connection."""
+    path = target.url.removeprefix(context.rest.host)
+    prefix = SERVICE_PROXY.match(path)
+    if prefix is None:
+        _check(target)
+        return health.classify_target(target, template, by_user=by_user)
+    if target.tls != Tls() or any(
+        name.lower().startswith(("authorization", "impersonate-")) for name in target.headers
+    ):
+        raise ValueError(
+            "the service proxy uses the cluster's TLS settings and credentials; "
+            "remove the probe's own TLS settings and credentials"
+        )
+    direct = msgspec.structs.replace(target, url=f"http://service{path[prefix.end() :]}")
+    _check(direct)
+    fields = msgspec.to_builtins(
+        health.classify_target(direct, template, by_user=by_user)
+    )  # those that are not defaults
+    del fields["url"]
+    fields["probe"] += " through the API's service proxy"
+    # `to_builtins` uses the serialized keys, some of which differ from the attribute names.
+    attributes = {field.encode_name: field.name for field in msgspec.structs.fields(Target)}
+    return api_target(context, path, service_proxy=True, **{attributes[key]: value for key, value in fields.items()})
+
+
+def _check(target: Target) -> None:
+    """Raise ValueError for whatever the prober would reject or ignore."""
+    prepare(target)
+    url = urlsplit(target.url)
+    names = {name.lower() for name in target.headers}
+    if names & COMPUTED_HEADERS:
+        raise ValueError("remove the headers Content-Length and Transfer-Encoding: the prober sets them itself")
+    if "authorization" in names and url.username is not None:
+        raise ValueError(
+            "the probe has credentials both in its URL and in its Authorization header; remove one of them"
+        )
+    if target.tls != Tls() and url.scheme not in ("https", "grpcs"):
+        raise ValueError("TLS settings need an https or grpcs URL; change the probe's URL, or remove the settings")
+    if target.protocol == "tcp" and (http.custom_headers(target) or target.path != "/"):
+        raise ValueError("a TCP probe has no path, headers or credentials; remove them")
+    if target.expect and (target.protocol == "grpc" or target.method == "HEAD"):
+        raise ValueError("the response to a gRPC or HEAD probe has no body; remove the expected text")
+
+
+def _header_options(options: list[str]) -> dict[str, str]:
+    """Parse --app-header as curl parses -H: `Name: value`, or `@FILE` with one such header a line."""
+    headers = {}
+    for option in options:
+        text = Secret(file=option[1:]).read() if option.startswith("@") else option
+        for line in filter(str.strip, text.splitlines()):
+            name, colon, value = line.partition(":")
+            if not colon or name.lower() in headers:
+                raise ValueError("write each --app-header as 'Name: value' or @FILE, and each name only once")
+            headers[name.lower()] = value.strip()
+    return headers
+
+
+def _text(value: str | Secret) -> str:
+    return value if isinstance(value, str) else value.read()
+
+
+def _file(name: str) -> str | None:
+    """Return the absolute path, because the prober runs in another directory."""
+    if not name:
+        return None
+    path = Path(name).expanduser().absolute()
+    if not path.is_file():
+        raise ValueError(f"{name} is not a file; check the path")
+    return str(path)

@@ -1,0 +1,164 @@
+"""Runs the user's locustfile in a process of its own, which ends when this one does, even by SIGKILL."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+from functools import cache
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import msgspec
+from msgspec.structs import replace
+
+from evenkeel.base.installation import content
+from evenkeel.base.profile import Profile
+from evenkeel.base.profile.fields import MAX_LOCUST_USERS, Traffic
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.clients.traffic.recording import Recording
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.safety.process import terminate_group
+
+SCRIPT = content.folder("loadtests") / "run_locustfile.py"
+IMPORT_TIMEOUT_S = 90.0
+STOP_TIMEOUT_S = 5.0  # for the `on_stop` methods
+
+
+class LocustfileError(ValueError):
+    """The locustfile can't produce usable traffic. The message names the file, and holds no secret."""
+
+    def __init__(self, traffic: Traffic, problem: str) -> None:
+        super().__init__(f"locustfile {traffic.locustfile}: {problem}")
+
+
+def configured(settings: Settings, profile: Profile) -> Traffic | None:
+    """Return the policy's `traffic` with the options applied, or None if there is no locustfile.
+
+    Raises:
+        ValueError: An option is out of range, or has no effect.
+    """
+    options = {
+        "locustfile": settings.locustfile,
+        "host": settings.locust_host,
+        "users": settings.locust_users,
+        "spawn_rate": settings.locust_spawn_rate,
+    }
+    given = {name: value for name, value in options.items() if value}
+    defaults = profile.traffic if settings.policy_traffic else replace(profile.traffic, locustfile="", host="")
+    traffic = replace(defaults, **given)
+    if not traffic.locustfile:
+        if given:
+            raise ValueError(f"the traffic has a setting for {', '.join(given)}, but no locustfile: give --locustfile")
+        return None
+    if not 0 < traffic.users <= MAX_LOCUST_USERS or traffic.spawn_rate <= 0:
+        raise LocustfileError(traffic, f"choose 1 to {MAX_LOCUST_USERS} users, and a spawn rate above 0")
+    return traffic if settings.max_outage_s is None else replace(traffic, max_outage_s=settings.max_outage_s)
+
+
+def default_host(settings: Settings) -> str:
+    """Return the host for user classes that name none: that of `--app-url`."""
+    parts = urlsplit(settings.app_url)
+    return f"{parts.scheme}://{parts.netloc}" if parts.netloc else ""
+
+
+@cache
+def check(traffic: Traffic, fallback_host: str) -> list[str]:
+    """Import the locustfile without starting a user, and return its hosts without credentials.
+
+    Raises:
+        LocustfileError: The file can't be imported, or has no user class, task or host.
+    """
+    locust = Locust(traffic, fallback_host, import_only=True)
+    try:
+        return locust.wait_imported()
+    finally:
+        locust.stop()
+
+
+class Locust:
+    """A Locust process, which starts when the object is created.
+
+    Its output is discarded and its records are in a file without a name, because both may hold secrets.
+
+    Raises:
+        LocustfileError: There is no such file.
+    """
+
+    def __init__(self, traffic: Traffic, fallback_host: str, *, import_only: bool = False) -> None:
+        path = Path(traffic.locustfile).absolute()
+        if not path.is_file():
+            raise LocustfileError(traffic, "there is no such file")
+        self._traffic = traffic
+        self._file = tempfile.TemporaryFile()  # noqa: SIM115 - `stop` closes it
+        self._offset = 0
+        self._recording = Recording()
+        self._lock = threading.Lock()  # a stop condition reads from its own thread
+        config = {
+            "locustfile": str(path),
+            "host": traffic.host,
+            "default_host": fallback_host,
+            "users": traffic.users,
+            "spawn_rate": traffic.spawn_rate,
+            "fd": self._file.fileno(),
+            "check": import_only,
+        }
+        self._process = subprocess.Popen(
+            [sys.executable, "-P", SCRIPT],
+            env={**os.environ, "EVENKEEL_LOCUST_CONFIG": msgspec.json.encode(config).decode()},
+            stdin=subprocess.PIPE,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            pass_fds=[self._file.fileno()],
+            start_new_session=True,
+        )
+
+    def wait_imported(self) -> list[str]:
+        """Wait until the locustfile is imported, and return its hosts. Raises `LocustfileError`."""
+        for _ in attempts(IMPORT_TIMEOUT_S, every_s=0.05):
+            exit_reason = self.exit_reason
+            if (hosts := self.recording().hosts) is not None:
+                return hosts
+            if exit_reason:
+                raise LocustfileError(self._traffic, exit_reason)
+        raise LocustfileError(self._traffic, f"importing it takes more than {IMPORT_TIMEOUT_S:g} s")
+
+    @property
+    def exit_reason(self) -> str:
+        """Why the process has ended, or an empty string while it runs."""
+        code = self._process.poll()
+        if code is None:
+            return ""
+        if code < 0:
+            return f"Locust was ended by {signal.Signals(-code).name}"
+        return self.recording().error or f"Locust exited with code {code}"
+
+    def recording(self) -> Recording:
+        """Return a copy of the records so far. After `stop`, they no longer change."""
+        with self._lock:
+            if not self._file.closed:
+                descriptor = self._file.fileno()
+                data = os.pread(descriptor, os.fstat(descriptor).st_size - self._offset, self._offset)
+                complete = data[: data.rfind(b"\n") + 1]
+                self._offset += len(complete)
+                for line in complete.splitlines():
+                    self._recording.add(line)
+            recording = self._recording
+            return replace(recording, requests=recording.requests[:], statuses=recording.statuses[:])
+
+    def stop(self) -> None:
+        """End the recording, the users, and every process that they started. A second call does nothing."""
+        if self._file.closed:
+            return
+        try:
+            self.recording()
+        finally:
+            with self._lock:
+                self._file.close()
+            try:
+                terminate_group(self._process.pid, STOP_TIMEOUT_S)
+            finally:
+                self._process.communicate()  # closes the pipe, which also ends it

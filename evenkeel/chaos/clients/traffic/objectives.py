@@ -1,0 +1,165 @@
+"""Evaluates the policy's `objectives`: PromQL expressions that must stay within limits during a disruption."""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Sequence
+
+import msgspec
+
+from evenkeel.base import progress
+from evenkeel.base.profile import Profile
+from evenkeel.base.profile.fields import Objective
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.monitoring import prometheus_for
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
+from evenkeel.chaos.safety import promql
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
+from evenkeel.kube.prometheus.series import Series
+
+CHECK_NAME = "objective"
+POLL_S = 1.0
+MAX_STEPS = 1000
+BASELINE_TIMEOUT_S = 120.0  # a rate needs two scrapes of the traffic, and still shows the previous fault for a while
+MAX_SAMPLE_AGE_S = 75.0  # enough for a scrape interval of a minute
+
+
+class ObjectiveError(ValueError):
+    """An objective can't be evaluated, or is missed without any disruption."""
+
+    def __init__(self, objective: Objective, problem: object) -> None:
+        super().__init__(f"objective {objective.name!r}: {problem}")
+
+
+class Outcome(msgspec.Struct, frozen=True):
+    """The result of one objective. `worst` is the value nearest to its limit or furthest beyond it."""
+
+    objective: Objective
+    verdict: Verdict
+    description: str
+    worst: float | None = None
+
+    @property
+    def message(self) -> str:
+        """The description with the objective's name and limit."""
+        objective = self.objective
+        bound = "at most" if objective.min is None else "at least"
+        return f"{objective.name} ({bound} {objective.limit:g}): {self.description}"
+
+
+class Objectives:
+    """The objectives of a profile, with the Prometheus that evaluates them."""
+
+    def __init__(self, objectives: Sequence[Objective], prometheus: Prometheus) -> None:
+        self._objectives = objectives
+        self._prometheus = prometheus
+
+    def check(self) -> None:
+        """Send each query once. Raises `ObjectiveError` if it is invalid, or none of its metrics exists."""
+        for objective in self._objectives:
+            try:
+                if promql.is_comparison(objective.query):
+                    raise ValueError("a comparison returns nothing if it is false; give the value, with `max` or `min`")
+                selectors = promql.current_selectors(objective.query)
+                if not self._prometheus.instant(objective.query) and not any(map(self._sample_times, selectors)):
+                    raise ValueError(
+                        f"no series at {self._prometheus.address} matches {objective.query}; "
+                        "check its metrics and labels"
+                    )
+            except (ValueError, PrometheusError) as error:
+                raise ObjectiveError(objective, error) from error
+
+    def wait_for_baseline(self) -> None:
+        """Wait until every objective is met. Raises `ObjectiveError` after `BASELINE_TIMEOUT_S`."""
+        for attempt in attempts(BASELINE_TIMEOUT_S, POLL_S):
+            unmet = [(objective, problem) for objective in self._objectives if (problem := self._problem(objective))]
+            if not unmet:
+                return
+            if attempt == 1:
+                progress.report(f"waiting until the objective {unmet[0][0].name!r} is met: {unmet[0][1]}")
+        raise ObjectiveError(unmet[0][0], f"{unmet[0][1]} without a disruption, so nothing was changed")
+
+    def _problem(self, objective: Objective) -> str:
+        try:
+            values = [sample.value for sample in self._prometheus.instant(objective.query)]
+        except PrometheusError as error:
+            raise ObjectiveError(objective, error) from error
+        if not values or any(map(math.isnan, values)):
+            return "its result is empty or NaN"
+        worst = _worst(objective, values)
+        return "" if objective.is_met_by(worst) else f"it is {worst:.4g}, beyond its limit of {objective.limit:g}"
+
+    def evaluate(self, start: float, end: float) -> list[Outcome]:
+        """Evaluate the objectives from `start` until the first scrape after `end`, both on the monotonic clock."""
+        deadline = time.monotonic() + MAX_SAMPLE_AGE_S
+        outcomes = []
+        for objective in self._objectives:
+            try:
+                offset = time.time() - time.monotonic() + self._prometheus.clock().ahead_s
+                outcomes.append(self._evaluate(objective, start + offset, end + offset, deadline))
+            except PrometheusError as error:
+                outcomes.append(Outcome(objective, UNKNOWN, str(error)))
+        return outcomes
+
+    def _evaluate(self, objective: Objective, start: float, end: float, deadline: float) -> Outcome:
+        selectors = promql.current_selectors(objective.query)
+        for _ in attempts(deadline - time.monotonic(), POLL_S):
+            sample_times = {selector: times for selector in selectors if (times := self._sample_times(selector))}
+            if all(min(times) >= end for times in sample_times.values()):
+                break
+        last_sample = max([end, *(max(times) for times in sample_times.values())])
+        step_s = max(1, math.ceil((last_sample - start) / MAX_STEPS))
+        steps = range(math.floor(start), math.ceil(last_sample) + step_s, step_s)
+        time.sleep(step_s)  # the last step must not lie in the future
+        outcome = evaluate_series(objective, self._prometheus.evaluate_range(objective.query, steps), len(steps))
+        if outcome.verdict != PASS:
+            return outcome
+        # Prometheus repeats the last sample for five minutes, so a value does not show that anything was scraped.
+        for selector, times in sample_times.items():
+            ages = self._prometheus.evaluate_range(f"time() - max(timestamp({selector}))", steps)
+            if max(times) < end or any(age > MAX_SAMPLE_AGE_S for series in ages for age in series.values):
+                return Outcome(objective, UNKNOWN, f"{selector} was not scraped throughout the disruption")
+        return outcome
+
+    def _sample_times(self, selector: str) -> list[float]:
+        """Return when the stalest and the freshest series of `selector` were last scraped; empty without series."""
+        queries = (f"{aggregation}(timestamp({selector}))" for aggregation in ("min", "max"))
+        return [sample.value for query in queries for sample in self._prometheus.instant(query)]
+
+
+def configured(settings: Settings, profile: Profile, cluster: Cluster) -> Objectives | None:
+    """Return the policy's objectives, or None if it has none. No request is sent.
+
+    Raises:
+        ObjectiveError: No Prometheus can be used.
+    """
+    if not profile.objectives:
+        return None
+    try:
+        prometheus = prometheus_for(settings, profile, cluster)
+    except PrometheusError as error:
+        raise ObjectiveError(profile.objectives[0], error) from error
+    if prometheus is None:
+        raise ObjectiveError(profile.objectives[0], "no Prometheus is configured; name one with --prometheus-url")
+    return Objectives(profile.objectives, prometheus)
+
+
+def evaluate_series(objective: Objective, result: Sequence[Series], step_count: int) -> Outcome:
+    """Compare the result of a range query of `step_count` steps with the limit. Any missing value prevents a pass."""
+    values = [value for series in result for value in series.values if not math.isnan(value)]
+    if not values:
+        return Outcome(objective, UNKNOWN, "the result was empty or NaN")
+    worst = _worst(objective, values)
+    if not objective.is_met_by(worst):
+        return Outcome(objective, FAIL, f"it reached {worst:.4g}", worst)
+    missing = max(step_count - sum(not math.isnan(value) for value in series.values) for series in result)
+    if missing > 0:
+        return Outcome(objective, UNKNOWN, f"a series was absent or NaN at {missing} of {step_count} evaluations")
+    return Outcome(objective, PASS, f"{worst:.4g} at worst", worst)
+
+
+def _worst(objective: Objective, values: Sequence[float]) -> float:
+    return max(values) if objective.min is None else min(values)

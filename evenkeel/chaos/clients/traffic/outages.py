@@ -1,0 +1,222 @@
+"""Computes the outage and latency of one named request of a locustfile.
+
+Locust's users wait for each response, so a service that hangs gets no requests and fails none. An outage therefore has
+two bounds. It lasted at least as long as requests kept failing or waiting, and at most as long as none succeeded. A
+request fails by the first bound and passes by the second; in between it is unknown.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter, defaultdict
+from collections.abc import Callable, Sequence
+from itertools import groupby, pairwise
+
+import msgspec
+
+from evenkeel.base.result.model import (
+    BUCKET_S,
+    EPISODE_GAP_S,
+    Bucket,
+    Experiment,
+    Latency,
+    Quantiles,
+    Target,
+    Verdict,
+    Window,
+)
+from evenkeel.chaos.clients.prober.latency import quantile
+from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
+from evenkeel.chaos.clients.prober.partial import (
+    MAJORITY_FAILED_FRACTION,
+    MIN_FAILED_FRACTION,
+    MIN_OUTAGE_WINDOWS,
+    PartialOutage,
+)
+from evenkeel.chaos.clients.traffic.recording import Request
+
+KIND = "traffic"
+MIN_REQUESTS = 3  # of one name during the fault
+RESOLUTION_S = 1.0  # a shorter time without a success is not held against a lower limit
+MORE_REQUESTS_HINT = "add users, or list it under traffic.observe_only in the policy"
+
+
+class Period(msgspec.Struct, frozen=True, kw_only=True):
+    """The times of a fault or a load scenario on the monotonic clock."""
+
+    start: float
+    end: float  # of the rollback, or of the scenario
+    rollback: float | None = None  # when a rollback began that may have ended an outage
+    format_timestamp: Callable[[float], str]
+
+
+def split(requests: Sequence[Request], start: float, timeout_s: float) -> tuple[list[Request], list[Request]]:
+    """Return the requests whose outcome was decided before `start`, and the others."""
+    before: list[Request] = []
+    after: list[Request] = []
+    for request in requests:
+        (before if min(request.end, request.start + timeout_s) < start else after).append(request)
+    return before, after
+
+
+def failing_s(requests: Sequence[Request]) -> float:
+    """Return the seconds of the longest outage that the requests prove, total or partial."""
+    return max([_partial_outage(requests, MIN_OUTAGE_WINDOWS).seconds, *map(_span_s, _failure_runs(requests))])
+
+
+def is_failing(requests: Sequence[Request], at: float, within_s: float) -> bool:
+    """Return whether one of the last requests before `at` failed, or any within the `within_s` seconds before it."""
+    sent = [request for request in requests if request.start <= at]
+    recent = [request for request in sent if request.end > at - within_s]
+    return any(request.error for request in (*sent[-SUCCESS_THRESHOLD:], *recent))
+
+
+def describe_failures(requests: Sequence[Request]) -> str:
+    """Return the most frequent errors, such as "12 × status 503"."""
+    errors = Counter(request.error for request in requests if request.error)
+    return ", ".join(f"{count} × {error}" for error, count in errors.most_common(3))
+
+
+def disturbed(experiment: Experiment) -> list[Target]:
+    """Return the named requests of the locustfile of which any failed after the injection."""
+    return [target for target in experiment.targets if target.kind == KIND and target.outage_windows]
+
+
+def measure(
+    name: str, requests: Sequence[Request], period: Period, until: float, *, limit_s: float | None, timeout_s: float
+) -> Target:
+    """Return the result for the `requests` of one name, which are in the order of their start and known `until` then.
+
+    Without `limit_s` the result is only observed. Its counts cover the disruption, and its timeline the whole run.
+    """
+    baseline, affected = split(requests, period.start, timeout_s)
+    runs = _failure_runs(affected)
+    longest_s = max(map(_span_s, runs), default=0.0)
+    successes = sorted(request.end for request in affected if not request.error)
+    silence_s = max(later - earlier for earlier, later in pairwise([period.start, *successes, until]))
+    partial = _partial_outage(affected, MIN_OUTAGE_WINDOWS)
+    if partial.seconds <= longest_s:
+        partial = PartialOutage()
+    ends = (until,) if period.rollback is None else (period.rollback, until)
+    cut_short = any(is_failing(affected, at, RESOLUTION_S) for at in ends)
+    during = [request for request in affected if request.start < period.end]
+    # A failure after the rollback is still due to the fault.
+    last_failure = runs[-1][-1].start if runs else -math.inf
+    counted = [request for request in affected if request.start < period.end or request.start <= last_failure]
+    if limit_s is None:
+        verdict, reason = Verdict.UNKNOWN if runs else Verdict.PASS, describe_failures(affected)
+    elif errors := describe_failures(baseline):
+        verdict, reason = Verdict.UNKNOWN, f"it failed already before the disruption ({errors})"
+    elif runs and not baseline:
+        verdict, reason = Verdict.UNKNOWN, f"it failed, but was never sent before the disruption: {MORE_REQUESTS_HINT}"
+    elif max(longest_s, partial.seconds) > limit_s or (runs and not limit_s):
+        verdict, reason = Verdict.FAIL, describe_failures(affected)
+    else:
+        reason = _doubt(affected, len(during), silence_s, limit_s, cut_short=cut_short)
+        verdict = Verdict.UNKNOWN if reason else Verdict.PASS
+    return Target(
+        name=name,
+        kind=KIND,
+        functional=True,
+        budget_s=limit_s,
+        verdict=verdict,
+        reason=reason,
+        requests=len(counted),
+        failed=sum(bool(request.error) for request in counted),
+        longest_outage_s=round(longest_s, 3),
+        total_outage_s=round(_total_s(runs), 3),
+        error_bar_s=round(max(0.0, silence_s - longest_s), 3),
+        outage_lower_bound_s=round(longest_s, 3),
+        partial_outage_s=round(partial.seconds, 3),
+        partial_share=round(partial.share, 3),
+        cut_short=cut_short,
+        outage_windows=[
+            Window(
+                start=period.format_timestamp(run[0].start),
+                end=period.format_timestamp(run[0].start + _span_s(run)),
+                duration_s=round(_span_s(run), 3),
+                failed=len(run),
+            )
+            for run in runs
+        ],
+        latency=Latency(
+            before=_quantiles(baseline), during=_quantiles(during), after=_quantiles(affected[len(during) :])
+        ),
+        timeline=_timeline(requests, period.start),
+    )
+
+
+def _doubt(affected: Sequence[Request], sent_during: int, silence_s: float, limit_s: float, *, cut_short: bool) -> str:
+    """Return why requests that prove no outage over the limit do not rule one out either, or an empty string."""
+    if cut_short:
+        return f"it still failed at the rollback or at the end ({describe_failures(affected)})"
+    if sent_during < MIN_REQUESTS:
+        return f"only {sent_during} sent during the disruption: {MORE_REQUESTS_HINT}"
+    if silence_s > max(limit_s, RESOLUTION_S):
+        return (
+            f"none succeeded for {silence_s:.1f} s, which may hide an outage over {limit_s:g} s: {MORE_REQUESTS_HINT}"
+        )
+    if (sparse := _partial_outage(affected, min_failures=3)).seconds > limit_s:
+        return f"{sparse.share:.0%} failed for {sparse.seconds:.1f} s, but too few were sent: {MORE_REQUESTS_HINT}"
+    return ""
+
+
+def _failure_runs(requests: Sequence[Request]) -> list[list[Request]]:
+    return [list(run) for failed, run in groupby(requests, key=lambda request: bool(request.error)) if failed]
+
+
+def _span_s(run: Sequence[Request]) -> float:
+    return max(request.end for request in run) - run[0].start
+
+
+def _total_s(runs: Sequence[Sequence[Request]]) -> float:
+    """Return the seconds that the runs cover. They overlap where requests hang."""
+    total_s = 0.0
+    covered_until = -math.inf
+    for run in runs:
+        end = run[0].start + _span_s(run)
+        total_s += max(0.0, end - max(run[0].start, covered_until))
+        covered_until = max(covered_until, end)
+    return total_s
+
+
+def _partial_outage(requests: Sequence[Request], min_failures: int) -> PartialOutage:
+    """Return the longest time in which requests kept failing between successes, like `chaos.prober.partial`.
+
+    The requests have no fixed rate, so failures belong together if they are close in time or in the order of requests.
+    Each run of failures counts once towards `min_failures`.
+    """
+    failures = [(index, request) for index, request in enumerate(requests) if request.error]
+    longest = PartialOutage()
+    first = run_count = 0
+    for number, (index, request) in enumerate(failures):
+        previous_index, previous = failures[max(0, number - 1)]
+        if request.start - previous.start > EPISODE_GAP_S and index - previous_index > 1 / MIN_FAILED_FRACTION:
+            first, run_count = number, 0
+        run_count += index - previous_index != 1
+        first_index, first_request = failures[first]
+        candidate = PartialOutage(first_request.start, request.start, (number - first + 1) / (index - first_index + 1))
+        required_share = MIN_FAILED_FRACTION if run_count >= min_failures else MAJORITY_FAILED_FRACTION
+        if candidate.share >= required_share and candidate.seconds > longest.seconds:
+            longest = candidate
+    return longest
+
+
+def _quantiles(requests: Sequence[Request]) -> Quantiles:
+    ordered = sorted(request.duration_s for request in requests if not request.error)
+    if not ordered:
+        return Quantiles()
+    return Quantiles(p50_s=quantile(ordered, 0.5), p99_s=quantile(ordered, 0.99), max_s=ordered[-1])
+
+
+def _timeline(requests: Sequence[Request], zero: float) -> list[Bucket]:
+    buckets: dict[int, list[Request]] = defaultdict(list)
+    for request in requests:
+        buckets[math.floor((request.start - zero) / BUCKET_S)].append(request)
+    timeline = []
+    for number, sent in sorted(buckets.items()):
+        latencies = [request.duration_s for request in sent if not request.error]
+        timeline.append(
+            Bucket(number * BUCKET_S, len(latencies), len(sent) - len(latencies), max(latencies, default=None))
+        )
+    return timeline

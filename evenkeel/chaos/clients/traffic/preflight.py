@@ -1,0 +1,24 @@
+"""Finds a broken locustfile or objective without sending traffic."""
+
+from __future__ import annotations
+
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.traffic import locustfile, objectives
+from evenkeel.chaos.context.settings import Settings
+
+
+def check(settings: Settings) -> str:
+    """Import the locustfile and send each objective's query once. Return a description of the traffic, if any.
+
+    Raises:
+        ValueError: The locustfile, an option for it, an objective or the profile is invalid.
+        ClusterError: The cluster can't be opened.
+    """
+    profile = settings.load_profile()
+    if profile.objectives and (configured := objectives.configured(settings, profile, settings.open_cluster())):
+        configured.check()
+    traffic = locustfile.configured(settings, profile)
+    if traffic is None:
+        return ""
+    hosts = locustfile.check(traffic, locustfile.default_host(settings))
+    return f"{traffic.users} users of {traffic.locustfile}" + (f" at {join_truncated(hosts)}" if hosts else "")

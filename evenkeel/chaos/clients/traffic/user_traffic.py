@@ -1,0 +1,226 @@
+"""The user's traffic from its baseline to its verdict."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.profile import matches_any_glob
+from evenkeel.base.profile.fields import Traffic
+from evenkeel.base.result.model import EPISODE_GAP_S
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.clients.traffic.locustfile import Locust, LocustfileError
+from evenkeel.chaos.clients.traffic.recording import (
+    MAX_SATURATED_TIME_FRACTION,
+    Recording,
+    Request,
+    is_cpu_bound,
+    saturated_fraction,
+)
+from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target
+
+CHECK_NAME = "locustfile"
+OTHER_NAMES = "(other requests)"  # as in loadtests/run_locustfile.py
+POLL_S = 0.2
+START_TIMEOUT_S = 60.0  # for `on_start`, in addition to the time that the spawn rate needs
+MIN_BASELINE_S = 3.0
+MAX_SAMPLE_WAIT_S = 15.0  # the longest wait for enough requests of a rare name
+MAX_STATUS_AGE_S = 3.0
+TOO_MANY_NAMES = "it has too many request names to tell them apart: group them with name="
+CPU_HINT = "use fewer users, or give them a wait_time"
+
+
+class UserTraffic:
+    """A running locustfile. `limit_s` is the longest outage allowed for each request; None only observes them.
+
+    Raises:
+        LocustfileError: There is no such file.
+    """
+
+    def __init__(self, traffic: Traffic, fallback_host: str, limit_s: float | None) -> None:
+        self._traffic = traffic
+        self._limit_s = limit_s
+        self._locust = Locust(traffic, fallback_host)
+        self._early_end = ""
+        self._stopped = False
+
+    def wait_for_baseline(self) -> None:
+        """Wait until all users run, and each request has been seen to work.
+
+        Raises:
+            LocustfileError: The traffic does not work even without a disruption.
+        """
+        traffic = self._traffic
+        self._locust.wait_imported()
+        for _ in attempts(traffic.users / traffic.spawn_rate + START_TIMEOUT_S, POLL_S):
+            recording = self._working_recording()
+            users = recording.statuses[-1].users if recording.statuses else 0
+            if users >= traffic.users:
+                break
+        else:
+            raise LocustfileError(traffic, f"only {users} of {traffic.users} users got through on_start and still run")
+        started = recording.until
+        for _ in attempts(MAX_SAMPLE_WAIT_S + traffic.timeout_s, POLL_S):
+            recording = self._working_recording()
+            counts = [len(requests) for requests in self._evaluated(recording).values()]
+            has_samples = min(counts, default=0) >= outages.MIN_REQUESTS
+            if recording.until - started >= MIN_BASELINE_S and has_samples:
+                break
+        if not recording.by_name(traffic.timeout_s):
+            raise LocustfileError(traffic, "its tasks have reported no request to Locust")
+        if is_cpu_bound([status for status in recording.statuses if status.at > started]):
+            raise LocustfileError(traffic, f"Locust uses a whole core, so it can't measure anything: {CPU_HINT}")
+        for name, requests in self._evaluated(recording).items():
+            if name == OTHER_NAMES:
+                raise LocustfileError(traffic, TOO_MANY_NAMES)
+            if all(request.error for request in requests):
+                errors = outages.describe_failures(requests)
+                hosts = ", ".join(recording.hosts or ())
+                raise LocustfileError(traffic, f"every {name} at {hosts} fails without a disruption ({errors})")
+
+    def _working_recording(self) -> Recording:
+        """Return the recording so far. Raises `LocustfileError` if Locust, a task or an `on_start` has failed."""
+        if exit_reason := self._locust.exit_reason:
+            raise LocustfileError(self._traffic, exit_reason)
+        recording = self._locust.recording()
+        for request in recording.requests:
+            if request.in_on_start and request.error and self._is_evaluated(name := redact.message(request.name)):
+                raise LocustfileError(self._traffic, f"{name} fails in on_start ({request.error})")
+        if recording.exceptions:
+            raise LocustfileError(self._traffic, f"it raises {recording.exceptions[0].description}")
+        return recording
+
+    def _is_evaluated(self, name: str) -> bool:
+        return not matches_any_glob(name, self._traffic.observe_only)
+
+    def _evaluated(self, recording: Recording) -> dict[str, list[Request]]:
+        by_name = recording.by_name(self._traffic.timeout_s)
+        return {name: requests for name, requests in by_name.items() if self._is_evaluated(name)}
+
+    def longest_outage(self, since: float) -> tuple[float, str]:
+        """Return the seconds and the name of the longest outage that is proven so far.
+
+        Raises:
+            LocustfileError: Locust has ended.
+        """
+        if exit_reason := self._locust.exit_reason:
+            raise LocustfileError(self._traffic, exit_reason)
+        timeout_s = self._traffic.timeout_s
+        return max(
+            (
+                (outages.failing_s(outages.split(requests, since, timeout_s)[1]), name)
+                for name, requests in self._evaluated(self._locust.recording()).items()
+            ),
+            default=(0.0, ""),
+        )
+
+    def is_conclusive(self, since: float, recovered: float) -> bool:
+        """Return whether a longer wait would change no verdict.
+
+        The disruption began at `since`, and everything but the traffic had `recovered` by that time.
+        """
+        if self._limit_s is None:
+            return True
+        timed_out = time.monotonic() - recovered > self._limit_s + self._traffic.timeout_s + MAX_SAMPLE_WAIT_S
+        return timed_out or self._has_settled(since, recovered)
+
+    def _has_settled(self, since: float, recovered: float) -> bool:
+        if self._locust.exit_reason:
+            return True
+        recording = self._locust.recording()
+        timeout_s = self._traffic.timeout_s
+        if recording.awaits_response(recovered, timeout_s):
+            return False
+        for requests in self._evaluated(recording).values():
+            affected = outages.split(requests, since, timeout_s)[1]
+            if self._limit_s is not None and outages.failing_s(affected) > self._limit_s:
+                continue
+            if outages.is_failing(affected, recording.until, EPISODE_GAP_S):
+                return False
+            if len(affected) < outages.MIN_REQUESTS and recording.until - since < MAX_SAMPLE_WAIT_S:
+                return False
+        return True
+
+    def wait_until_conclusive(self, since: float) -> None:
+        """Wait until the requests in flight have ended, and those that failed have recovered or exceeded the limit."""
+        recovered = time.monotonic()
+        for _ in attempts(self._traffic.timeout_s + MAX_SAMPLE_WAIT_S, POLL_S):
+            if self._has_settled(since, recovered):
+                return
+
+    def stop(self) -> None:
+        """End the traffic. A second call does nothing."""
+        if self._stopped:
+            return
+        self._stopped = True
+        try:
+            age_s = time.monotonic() - self._locust.recording().until
+            silent = f"Locust reported nothing in the last {age_s:.0f} s" if age_s > MAX_STATUS_AGE_S else ""
+            self._early_end = self._locust.exit_reason or silent
+        finally:
+            self._locust.stop()
+
+    def evaluate(self, period: outages.Period) -> tuple[list[Target], Check]:
+        """Stop the traffic. Return the result for each request name, and a check that Locust itself kept working."""
+        self.stop()
+        traffic = self._traffic
+        recording = self._locust.recording()
+        targets = [
+            outages.measure(
+                name,
+                requests,
+                period,
+                max(recording.until, period.start),
+                limit_s=self._limit_s if self._is_evaluated(name) else None,
+                timeout_s=traffic.timeout_s,
+            )
+            for name, requests in recording.by_name(traffic.timeout_s).items()
+        ]
+        problems = self._problems(recording, period, targets)
+        doubted = {PASS} if problems else set()
+        saturated = saturated_fraction([status for status in recording.statuses if status.at >= period.start])
+        if saturated > MAX_SATURATED_TIME_FRACTION:
+            problems.append(f"Locust itself was the bottleneck {saturated:.0%} of the time: {CPU_HINT}")
+            doubted = {target.verdict for target in targets} - {UNKNOWN}  # its timeouts may be its own
+        targets = [
+            replace(target, verdict=UNKNOWN, reason=f"see the check {CHECK_NAME}")
+            if target.verdict in doubted
+            else target
+            for target in targets
+        ]
+        sent = sum(bucket.ok + bucket.failed for target in targets for bucket in target.timeline)
+        hosts = join_truncated(recording.hosts or ["no host"])
+        summary = f"{Path(traffic.locustfile).name}: {traffic.users} users sent {sent} requests to {hosts}"
+        return targets, Check(
+            name=CHECK_NAME, verdict=UNKNOWN if problems else PASS, message="; ".join([summary, *problems])
+        )
+
+    def _problems(self, recording: Recording, period: outages.Period, targets: list[Target]) -> list[str]:
+        """Return the reasons why failures may have gone unnoticed."""
+        traffic = self._traffic
+        statuses = [status for status in recording.statuses if status.at >= period.start]
+        problems = [reason] if (reason := self._early_end or recording.error) else []
+        if not statuses:
+            return problems or ["Locust reported nothing during the disruption"]
+        if (users := min(status.users for status in statuses)) < traffic.users:
+            problems.append(f"{traffic.users - users} of them stopped")
+        blocked_s = max(status.blocked_s for status in statuses)
+        if self._limit_s is not None and blocked_s > max(self._limit_s, traffic.timeout_s):
+            problems.append(f"a user waited {blocked_s:.0f} s for something other than an HTTP request")
+        if self._limit_s is None:  # the fault is meant to cause an outage, but not one that outlasts it
+            problems += [
+                f"{name} still failed at the end"
+                for name, requests in self._evaluated(recording).items()
+                if outages.is_failing(requests, recording.until, outages.RESOLUTION_S)
+            ]
+        exceptions = Counter(exception.description for exception in recording.exceptions)
+        problems += [f"a task raised {description} ({count} ×)" for description, count in exceptions.most_common(3)]
+        if any(target.name == OTHER_NAMES and self._is_evaluated(target.name) for target in targets):
+            problems.append(TOO_MANY_NAMES)
+        return problems

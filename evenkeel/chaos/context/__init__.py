@@ -1,0 +1,1 @@
+"""What an experiment acts on: the run's settings, the cluster, and the applications under test."""

@@ -1,0 +1,106 @@
+"""The edges that `--edge` names: a caller, and a Service or an address outside the cluster that it depends on."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+import msgspec
+
+from evenkeel.base.result.dependency_outcomes import Impairment
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.application import Application
+from evenkeel.kube.clusters.nodes.pod_filter import Destination
+
+EDGE_FORMAT = "CALLER=DEPENDENCY, where CALLER is as for --app, and DEPENDENCY is [NAMESPACE/]SERVICE or HOST:PORT"
+_SERVICE = re.compile(r"(?:[Ss]ervice[ /](?=.+/))?(?:([a-z0-9-]+)/)?([a-z0-9-]+)")
+_ADDRESS = re.compile(r"(?:([a-z0-9][a-z0-9.-]*)|\[([0-9a-f:]+)\]):([0-9]{1,5})")
+MAX_PORT = 65_535
+
+
+class ServiceName(msgspec.Struct, frozen=True):
+    """A Service in the cluster."""
+
+    namespace: str
+    name: str
+
+    def __str__(self) -> str:
+        return f"Service {self.namespace}/{self.name}"
+
+
+class Address(msgspec.Struct, frozen=True, order=True):
+    """A host name or IP address, with a port."""
+
+    host: str
+    port: int
+
+    def __str__(self) -> str:
+        return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+
+
+class NamedEdge(msgspec.Struct, frozen=True):
+    """A caller and its dependency, as the user named them."""
+
+    caller: Application
+    dependency: ServiceName | Address
+
+
+class CallerPod(msgspec.Struct, frozen=True):
+    """A pod of a caller."""
+
+    name: str
+    uid: str
+    node: str
+    restarts: int
+
+
+class ResolvedEdge(msgspec.Struct, frozen=True):
+    """An edge with the pods and the addresses that its ends had before the fault."""
+
+    caller: Application
+    dependency: ServiceName | Address
+    impairment: Impairment
+    pods: tuple[CallerPod, ...]
+    destinations: tuple[Destination, ...]
+    workload_digest: str
+
+    def __str__(self) -> str:
+        return f"{self.caller} -> {self.dependency}"
+
+
+class EdgeObservation(msgspec.Struct, kw_only=True):
+    """What the filters and the sockets of an edge showed, and what happened to the caller's pods."""
+
+    hit_packets: int
+    leak: str = ""  # how some traffic may have escaped the filters
+    surviving_connections: int = 0  # established before the reset, and after it
+    earlier_sockets: frozenset[tuple[str, int]] = frozenset()  # pod UID and local port, just before the rollback
+    reconnected: bool = False  # the caller has tried to open a connection since the reset
+    replaced: bool = False
+    restarted: bool = False
+
+
+def parse(values: Iterable[str], namespace: str = "") -> tuple[NamedEdge, ...]:
+    """Parse the values of `--edge`. Both ends may also be references: `Deployment shop/web=Service shop/db`.
+
+    A caller without a namespace is in `namespace`, and a Service without one is in its caller's.
+
+    Raises:
+        ValueError: A value has an invalid format.
+    """
+    return tuple(dict.fromkeys(_parse_edge(value, namespace) for value in values))
+
+
+def _parse_edge(value: str, namespace: str) -> NamedEdge:
+    invalid = ValueError(f"--edge {value!r}: write {EDGE_FORMAT}")
+    caller_name, _, dependency = (part.strip() for part in value.partition("="))
+    try:
+        [caller] = application.parse(caller_name.replace(" ", "/"), namespace)
+    except ValueError:
+        raise invalid from None
+    if service := _SERVICE.fullmatch(dependency):
+        return NamedEdge(caller, ServiceName(service[1] or caller.namespace, service[2]))
+    address = _ADDRESS.fullmatch(dependency.lower())
+    if address is None or not 0 < int(address[3]) <= MAX_PORT:
+        raise invalid
+    return NamedEdge(caller, Address(address[1] or address[2], int(address[3])))

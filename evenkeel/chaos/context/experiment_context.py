@@ -1,0 +1,139 @@
+"""The experiment context: the cluster, its API client and the applications under test."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+import msgspec
+
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.application import Application, Workload
+from evenkeel.chaos.context.edges import NamedEdge
+from evenkeel.chaos.context.labelled_system import LabelledSystem
+from evenkeel.chaos.safety.guarded import ChangeContext, GuardedRest, guarded
+from evenkeel.chaos.safety.preflight import ClusterState, require_healthy
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.objects.cluster import Lease, Node
+from evenkeel.kube.objects.pod import LabelSelector, Pod
+from evenkeel.kube.objects.workload import Deployment
+from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.kube.selectors import matches
+
+
+class ExperimentContext(msgspec.Struct):
+    """Everything that a fault acts on. Nothing is cached, because a fault changes the cluster's state."""
+
+    cluster: Cluster
+    rest: Rest
+    applications: Sequence[Application]  # all are measured; faults target the first
+    target: str = ""  # which of the fault's targets the experiment is about
+    internal_routes: Sequence[str] = ()
+    """The routes that probe pods use inside the cluster (the policy's `inside`). If empty, no probe pods start."""
+    external_url: str = ""  # the first application's URL for clients outside the cluster; empty if unknown
+    edges: Sequence[NamedEdge] = ()  # those that the fault hits; their callers are among `applications`
+    leader_selector: str = ""  # --leader
+    labelled_system: LabelledSystem | None = None  # kept from preflight on: it can't be found while it has no leader
+
+    @property
+    def app_namespace(self) -> str:
+        return self.applications[0].namespace
+
+    @property
+    def app_name(self) -> str:
+        return self.applications[0].name
+
+    def about(self, app: Application) -> ExperimentContext:
+        """Return a copy whose only application is `app`."""
+        return msgspec.structs.replace(self, applications=[app])
+
+    def with_guard(self, check: Callable[[], None], around: ChangeContext) -> ExperimentContext:
+        """Return a copy that calls `check` before each change, and makes the change within `around`."""
+        return msgspec.structs.replace(
+            self, cluster=guarded(self.cluster, check, around), rest=GuardedRest(self.rest, check, around)
+        )
+
+    @property
+    def app(self) -> str:
+        """The kind, namespace and name of the application that faults target."""
+        return str(self.applications[0])
+
+    def workload(self) -> Workload:
+        """Return the workload that faults target.
+
+        Raises:
+            RestError: The request failed, or the workload does not exist.
+        """
+        return application.workload(self.rest, self.applications[0])
+
+    def deployment(self) -> Deployment:
+        """Return the target workload, for faults that require a Deployment.
+
+        Raises:
+            RestError: The workload could not be read.
+            ClusterError: The workload is not a Deployment.
+        """
+        workload = self.workload()
+        if not isinstance(workload, Deployment):
+            raise ClusterError(f"this fault needs a Deployment, and {self.app} is not one: name one with --app")
+        return workload
+
+    def app_pods(self, selector: LabelSelector | None = None) -> list[Pod]:
+        """Return the application's pods that have not finished. Raises `RestError` if they can't be listed."""
+        return self.pods(self.app_namespace, selector or self.workload().spec.selector)
+
+    def pods(self, namespace: str, selector: LabelSelector | None) -> list[Pod]:
+        """Return the selected pods that have not finished. Raises `RestError` if they can't be listed."""
+        pods = self.rest.items(resource_path("pods", namespace), Pod)
+        return [p for p in pods if matches(selector, p.labels) and not p.finished]
+
+    def nodes(self) -> list[Node]:
+        """Return the cluster's nodes. Raises `RestError` if they can't be listed."""
+        return self.rest.items("/api/v1/nodes", Node)
+
+    def pod(self, namespace: str, pod: str) -> Pod | None:
+        """Return the pod, or None if it does not exist. Raises `RestError` if the request fails."""
+        return self.rest.find(resource_path("pods", namespace, pod), Pod)
+
+    def lease(self, component: str, namespace: str = "kube-system") -> Lease:
+        """Return the leader election Lease of `component`. Raises `RestError` if it can't be read."""
+        return self.rest.get(resource_path("coordination.k8s.io/v1/leases", namespace, component), Lease)
+
+    def cluster_state(self) -> ClusterState:
+        """Return the nodes and the control-plane pods. Raises `RestError` if they can't be listed."""
+        return ClusterState.read(self.rest)
+
+    def health_problems(self) -> list[str]:
+        """Return a message for each unhealthy node, control-plane pod and application.
+
+        A failed API request is returned as a problem instead of being raised.
+        """
+        try:
+            unhealthy = [] if self.cluster.confined_to else require_healthy(self.cluster_state())
+            problems = [f"{refusal.object} {refusal.observed}" for refusal in unhealthy]
+            return problems + [problem for app in self.applications for problem in self._application_problems(app)]
+        except RestError as error:
+            return [str(error)]
+
+    def _application_problems(self, app: Application) -> list[str]:
+        workload = application.workload(self.rest, app)
+        desired = desired_replicas(workload)
+        ready = sum(p.ready for p in self.pods(app.namespace, workload.spec.selector))
+        if ready < desired:
+            return [f"{app} {ready} of {desired} replicas Ready"]
+        return [f"{app} has not finished its rollout"] if is_rolling_out(workload) else []
+
+
+def desired_replicas(workload: Workload) -> int:
+    """Return `spec.replicas`, which defaults to 1."""
+    return 1 if workload.spec.replicas is None else workload.spec.replicas
+
+
+def is_rolling_out(workload: Workload) -> bool:
+    """Return whether the workload's controller is still replacing pods, or has not observed the latest spec."""
+    status = workload.status
+    if not status.observed_generation:
+        return False  # the controller has not reported a status
+    counts = {status.replicas, status.available_replicas}
+    if isinstance(workload, Deployment):  # a StatefulSet can be configured to keep pods on an old revision
+        counts.add(status.updated_replicas)
+    return counts != {desired_replicas(workload)} or status.observed_generation < workload.metadata.generation

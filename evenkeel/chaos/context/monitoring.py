@@ -1,0 +1,48 @@
+"""Selects the Prometheus server of an experiment."""
+
+from __future__ import annotations
+
+from evenkeel.base.profile import Profile
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.kube.client import connect
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.prometheus import config_check
+from evenkeel.kube.prometheus.client import TIMEOUT_S, Prometheus, PrometheusError
+
+
+def check_options(settings: Settings) -> None:
+    """Check `--prometheus-url` and `--grafana-url` before the first experiment.
+
+    Raises:
+        WatcherError: A setting is invalid, or Prometheus does not respond.
+        ClusterError: The kubeconfig can't be used.
+        ProfileError: The profile is invalid.
+    """
+    if settings.prometheus_url or settings.grafana_url:
+        client = connect(settings.open_cluster())
+        config_check.check(settings.load_profile(), settings.prometheus_url, settings.grafana_url, client)
+
+
+def named_url(settings: Settings, profile: Profile) -> str:
+    """Return the URL of the Prometheus that the user named, if any. Nothing passes while it can't be queried."""
+    return settings.prometheus_url or profile.prometheus.url
+
+
+def prometheus_for(
+    settings: Settings, profile: Profile, cluster: Cluster, timeout_s: float = TIMEOUT_S
+) -> Prometheus | None:
+    """Return a client for the run's Prometheus, or None if none is known. No request is sent.
+
+    The URL is that of `--prometheus-url`, else the policy's, else the provider's. TLS settings and credentials come
+    from the policy's `prometheus` section.
+
+    Raises:
+        PrometheusError: The URL is invalid, or a certificate, a secret or the kubeconfig can't be read.
+    """
+    url = named_url(settings, profile) or cluster.external_urls().prometheus
+    if not url:
+        return None
+    try:
+        return Prometheus(profile.prometheus.with_url(url), connect(cluster), timeout_s)
+    except ClusterError as error:
+        raise PrometheusError(str(error)) from error

@@ -1,0 +1,72 @@
+"""Combines the samples of the probe pods into one result for each route to an application."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import msgspec
+
+from evenkeel.chaos.experiment.conclusion import probe_results
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.clients import affected_nodes
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
+
+CHECK_NAME = "clients-inside"
+
+
+def targets(run: ExperimentRun) -> list[Target]:
+    """Return the worst result for each target among all clients.
+
+    Clients on a node that the fault affected are ignored: their own isolation is not an outage of the service.
+    """
+    affected = affected_nodes(run.fault, run.victim)
+    by_name: dict[str, list[Target]] = {}
+    for client in run.clients:
+        if client.node in affected:
+            continue
+        for target in probe_results.targets(run, client.recording(), client.file):
+            by_name.setdefault(target.name, []).append(mark_incomplete(target, client.node, client.log_problem))
+    return [worst_result(results) for results in by_name.values()]
+
+
+def mark_incomplete(target: Target, node: str, problem: str) -> Target:
+    """Return `target` as unknown if the client's log has a `problem`, which may hide an outage. A failure is kept."""
+    if not problem or target.verdict == FAIL:
+        return target
+    reason = f"the client on {node} did not see everything: {problem}"
+    return msgspec.structs.replace(target, verdict=UNKNOWN, reason=reason)
+
+
+def worst_result(results: Sequence[Target]) -> Target:
+    """Return the worst of several results for one target: a failure before a pass, then the longest outage.
+
+    `unknown` ranks last, because another client may have measured what one could not.
+    """
+    order = (UNKNOWN, PASS, FAIL)
+    alarming = [target for target in results if target.verdict == FAIL or target.cut_short]  # no pass outweighs these
+    return max(alarming or results, key=lambda target: (order.index(target.verdict), target.affected_s, target.failed))
+
+
+def coverage_checks(run: ExperimentRun) -> list[Check]:
+    """Return an informational check with each client's node, clock error and log status.
+
+    It does not affect the verdict, because a target that was not measured is already `unknown`.
+    """
+    if not run.clients and not run.unprobed_reasons:
+        return []
+    affected = affected_nodes(run.fault, run.victim)
+    details = [
+        f"on {client.node}, "
+        + (
+            "which the fault hit: ignored"
+            if client.node in affected
+            else client.log_problem or "all that it wrote was read"
+        )
+        + f", its clock known to {client.clock_error_s * 1000:.0f} ms"
+        for client in run.clients
+    ]
+    complete = not run.unprobed_reasons and any(
+        not client.log_problem and client.node not in affected for client in run.clients
+    )
+    message = "; ".join([*run.unprobed_reasons, *details])
+    return [Check(name=CHECK_NAME, verdict=PASS if complete else UNKNOWN, message=message, affects_verdict=False)]

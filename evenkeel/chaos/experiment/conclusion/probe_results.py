@@ -1,0 +1,226 @@
+"""Computes each target's outages and latencies from the prober's samples."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from evenkeel.chaos.clients import access
+from evenkeel.chaos.clients.prober import config
+from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, REFERENCE
+from evenkeel.chaos.clients.prober.latency import latency_quantiles, timeline
+from evenkeel.chaos.clients.prober.outage import (
+    NO_ACCESS_REASONS,
+    RESOLUTION_S,
+    SUCCESS_THRESHOLD,
+    Interval,
+    Outage,
+    compute_outage,
+    find_stalls,
+    possible_outages,
+)
+from evenkeel.chaos.clients.prober.partial import PartialOutage, longest_partial_outage
+from evenkeel.chaos.clients.prober.sample import Recording, Sample
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, ProbeGap, Target, Verdict, Window
+from evenkeel.model.impact.outage_limit import OutageLimit
+
+ONGOING_OUTAGE_TOLERANCE_S = (
+    1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
+)
+
+
+def recording_problems(run: ExperimentRun, recording: Recording) -> list[str]:
+    """Return the reasons why the recording may be incomplete for all targets."""
+    if run.active_prober.ended_early:
+        return [f"the prober process exited before the experiment ended: {run.active_prober.ended_early}"]
+    if recording.suspended_s is None:
+        return ["the samples file is incomplete: its end was removed after the prober had written it"]
+    if recording.suspended_s > RESOLUTION_S:
+        slept = f"{recording.suspended_s:.1f} s"
+        return [f"this machine was suspended for {slept} during the measurement: run the experiment again"]
+    return []
+
+
+def targets(run: ExperimentRun, recording: Recording, file: Path) -> list[Target]:
+    """Return the result for each target, from the start of the baseline until the prober was stopped.
+
+    `file` is where the samples are stored. Failures do not count while the reference target may have been unavailable.
+    """
+    since = run.steady_since
+    until = min(run.probed_until, run.clock.now())
+    samples = {name: [s for s in series if s.scheduled > since] for name, series in recording.samples.items()}
+    prober_stalls = find_stalls(samples.values())
+
+    def during_outages_of(*kinds: str) -> list[Interval]:
+        return [
+            interval
+            for other in recording.targets
+            if other.kind in kinds
+            for interval in possible_outages(
+                samples[other.name],
+                compute_outage(samples[other.name], other.interval_s, prober_stalls=prober_stalls).windows,
+            )
+        ]
+
+    reference = during_outages_of(REFERENCE)
+    results = []
+    for target in recording.targets:
+        if target.kind == LONG_TIMEOUT:
+            continue  # the target that it repeats has the outage
+        excluded = [] if target.kind == REFERENCE else reference
+        if target.service_proxy:  # while the API is out, nothing is known of the service behind it
+            excluded = [*excluded, *during_outages_of("api-read", "api-write")]
+        measured = compute_outage(
+            samples[target.name],
+            target.interval_s,
+            prober_stalls=prober_stalls,
+            reference=excluded,
+            since=since,
+            until=until,
+        )
+        results.append(_target(run, file, target, samples[target.name], measured))
+    return results
+
+
+def _target(
+    run: ExperimentRun, file: Path, target: config.Target, samples: Sequence[Sample], measured: Outage
+) -> Target:
+    is_overridden = run.settings.max_outage_s is not None and target.application in run.service_classes
+    evaluated = evaluate_outage(
+        target,
+        measured,
+        run.limits.of_probe(target),
+        run.clock.format_timestamp,
+        stops=target.kind in run.fault.disruption.stopped_probes,
+        cut_short=_cut_short(run, target, samples, measured),
+        share_is_limited=not is_overridden and "failed-percent" in run.profile.budgets.get(run.fault.id, {}),
+    )
+    return replace(
+        evaluated,
+        latency=Latency(
+            before=latency_quantiles(s for s in samples if s.scheduled < run.injected),
+            during=latency_quantiles(s for s in samples if run.injected <= s.scheduled < run.rollback_finished),
+            after=latency_quantiles(s for s in samples if s.scheduled >= run.rollback_finished),
+        ),
+        samples=file.name if run.settings.run_directory else None,
+        timeline=timeline(samples, run.injected),
+    )
+
+
+def evaluate_outage(
+    target: config.Target,
+    measured: Outage,
+    limit: OutageLimit,
+    timestamp: Callable[[float], str],
+    *,
+    stops: bool,
+    cut_short: bool,
+    share_is_limited: bool = False,
+) -> Target:
+    """Return the result for a target, without its latency and timeline.
+
+    `stops` says that its outage is intended, and `cut_short` that it was not seen to recover by itself.
+    """
+    limit_s, setting = limit
+    verdict = _verdict(measured, limit_s, stops=stops)
+    partial = longest_partial_outage(measured.windows, target.interval_s)
+    if partial.seconds <= measured.longest or share_is_limited:
+        partial = PartialOutage()  # it adds nothing, or the policy limits the share of failures instead
+    if limit_s is not None and partial.seconds > limit_s:
+        verdict = FAIL
+    reason = _why_unknown(measured, limit_s) if verdict == UNKNOWN else ""
+    if verdict == FAIL:
+        reason = setting
+    if cut_short and verdict == PASS and limit_s is not None:
+        verdict = UNKNOWN
+        reason = f"out for at least {measured.longest:.1f} s, and not seen to recover by itself"
+    denied = [
+        hole for hole in measured.holes if hole.reason in NO_ACCESS_REASONS and hole.length > access.MIN_ACCESS_LAPSE_S
+    ]
+    if denied and verdict != FAIL:
+        verdict = UNKNOWN
+        reason = f"not measured: {denied[0].reason} for {denied[0].length:.1f} s"
+    return Target(
+        name=target.name,
+        kind=target.kind,
+        application=target.application,
+        service=target.service,
+        probe=target.probe or target.request,
+        functional=target.functional,
+        budget_s=limit_s,
+        verdict=verdict,
+        reason=reason,
+        requests=measured.requests,
+        failed=measured.failed,
+        longest_outage_s=round(measured.longest, 3),
+        total_outage_s=round(measured.total, 3),
+        error_bar_s=round(measured.error_bar, 3),
+        outage_lower_bound_s=round(measured.at_least, 3),
+        partial_outage_s=round(partial.seconds, 3),
+        partial_share=round(partial.share, 3),
+        cut_short=cut_short,
+        outage_windows=[
+            Window(
+                start=timestamp(window.start),
+                end=timestamp(window.end),
+                duration_s=round(window.duration, 3),
+                error_bar_s=round(window.error_bar, 3),
+                failed=window.failed,
+            )
+            for window in measured.windows
+        ],
+        probe_gaps=[ProbeGap(start=timestamp(h.start), end=timestamp(h.end), why=h.reason) for h in measured.holes],
+    )
+
+
+def _cut_short(run: ExperimentRun, target: config.Target, samples: Sequence[Sample], measured: Outage) -> bool:
+    """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery."""
+    if not measured.windows:
+        return False
+    if run.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_OUTAGE_TOLERANCE_S:
+        return True
+    latest = [sample for sample in samples if sample.outcome.conclusive][-SUCCESS_THRESHOLD:]
+    if not any(sample.ok for sample in latest):
+        return True
+    if run.journal_entry is None:
+        return False  # nothing was rolled back
+    if run.recovered and target.kind not in run.fault.disruption.stopped_probes:
+        # The recovery may have been concluded from probes that had not all arrived.
+        return any(
+            window.start + ONGOING_OUTAGE_TOLERANCE_S <= run.rollback_started < window.end
+            for window in measured.windows
+        )
+    return any(
+        window.start <= run.rollback_started <= window.end + ONGOING_OUTAGE_TOLERANCE_S for window in measured.windows
+    )
+
+
+def _verdict(measured: Outage, limit_s: float | None, *, stops: bool) -> Verdict:
+    """Return the verdict on an outage. Without a limit, or if the fault `stops` the target, no outage is too long."""
+    if measured.requests == 0:
+        return UNKNOWN
+    if limit_s is None:
+        return PASS if stops or measured.failed == 0 else UNKNOWN
+    if measured.at_least > limit_s:
+        return FAIL  # certain, regardless of the samples that can't be evaluated
+    if measured.at_most > limit_s and round(measured.error_bar, 3) > RESOLUTION_S:
+        return UNKNOWN
+    return PASS
+
+
+def _why_unknown(measured: Outage, limit_s: float | None) -> str:
+    """Return why the outage can't be evaluated against its limit."""
+    if measured.longest_hole is None or limit_s is None:
+        return (
+            "was not measured"
+            if measured.requests == 0
+            else f"{measured.failed} of {measured.requests} requests failed"
+        )
+    gap = f"{measured.longest_hole.reason} for {measured.longest_hole.length:.1f} s"
+    if measured.longest_hole.length > limit_s:
+        return f"{gap}, longer than the limit of {limit_s:g} s"
+    return f"{gap}, so the outage may have lasted {measured.at_most:.1f} s; the limit is {limit_s:g} s"

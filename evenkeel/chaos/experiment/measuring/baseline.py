@@ -1,0 +1,103 @@
+"""The baseline: a time before the fault in which no probe failed. Without it a failure can't be blamed on the fault."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.clients.prober.outage import INCONCLUSIVE_REASONS, Interval, last_healthy_interval
+from evenkeel.chaos.clients.prober.sample import FAILURE_MESSAGES, Recording, Sample
+from evenkeel.chaos.clients.probes import network_policy
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+
+TIMEOUT_S = 40.0  # the longest wait for a baseline
+POLL_S = 0.2
+MAX_SAMPLE_AGE_S = 1.0  # an older response does not show the current state
+
+
+class NotMeasuredError(Exception):
+    """There is no baseline, or the measurement could not start. No fault was injected."""
+
+
+def establish(run: ExperimentRun) -> None:
+    """Wait until no probe has failed for the experiment's `baseline_s` seconds.
+
+    Raises:
+        NotMeasuredError: That did not happen within `TIMEOUT_S`, or the prober ended.
+    """
+    for _ in attempts(TIMEOUT_S, POLL_S):
+        if run.active_prober.ended_early:
+            raise NotMeasuredError(
+                f"no baseline was measured: the prober process exited before the fault: {run.active_prober.ended_early}"
+            )
+        interval = _current_interval(run)
+        if interval is not None and interval.length >= run.experiment.baseline_s:
+            run.steady_since = interval.start
+            return
+    raise NotMeasuredError(_timeout_message(run))
+
+
+def reestablish_if_broken(run: ExperimentRun) -> None:
+    """If the experiment's own preparation ended the baseline, wait for the next one. Raises `NotMeasuredError`."""
+    interval = _current_interval(run)
+    if run.active_prober.ended_early or interval is None or interval.start > run.steady_since:
+        establish(run)
+
+
+def _current_interval(run: ExperimentRun) -> Interval | None:
+    """Return the latest interval in which all probes succeeded, or None if a target is failing or not probed."""
+    intervals = [
+        last_healthy_interval(recording.samples[target.name], target.interval_s)
+        for recording in (run.active_prober.recording(), *(client.recording() for client in run.clients))
+        for target in recording.targets
+    ]
+    steady_intervals = [interval for interval in intervals if interval is not None]
+    if len(steady_intervals) < len(intervals) or not steady_intervals:
+        return None
+    since = max(interval.start for interval in steady_intervals)
+    until = min(interval.end for interval in steady_intervals)
+    # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
+    newest_s = max(
+        [MAX_SAMPLE_AGE_S, *(probe.timeout_s for probe in (*run.profile_probes.inside, *run.profile_probes.outside))]
+    )
+    return Interval(since, until) if run.clock.now() - until <= newest_s else None
+
+
+def _timeout_message(run: ExperimentRun) -> str:
+    """Return the message that explains why there is no baseline."""
+    details = _failing(run.active_prober.recording())
+    unreachable = False
+    for client in run.clients:
+        recording = client.recording()
+        if failures := ", ".join(_failing(recording)) or client.log_problem:
+            details.append(f"from inside, on {client.node}: {failures}")
+        unreachable = unreachable or any(map(_never_responded, recording.samples.values()))
+    return (
+        f"no baseline: timed out after {TIMEOUT_S:g} s waiting for {run.experiment.baseline_s:g} s without a failed "
+        f"probe; nothing was changed ({'; '.join(details) or 'no probe was sent'})"
+        + (f". {network_policy.advice(run.context.cluster)}" if unreachable else "")
+    )
+
+
+def _never_responded(samples: Sequence[Sample]) -> bool:
+    return bool(samples) and not any(sample.ok or sample.status for sample in samples)
+
+
+def _failing(recording: Recording) -> list[str]:
+    return [
+        f"{name} {failures}" for name, samples in recording.samples.items() if (failures := _describe_failures(samples))
+    ]
+
+
+def _describe_failures(samples: Sequence[Sample]) -> str:
+    """Describe how many probes failed and the most frequent reason, or else why probes can't be evaluated."""
+    failed = Counter(
+        FAILURE_MESSAGES.get(sample.outcome, f"status {sample.status}")
+        for sample in samples
+        if sample.outcome.conclusive and not sample.ok
+    )
+    if failed:
+        return f"{failed.total()} of {len(samples)} failed, most of them: {failed.most_common(1)[0][0]}"
+    unevaluable = Counter(INCONCLUSIVE_REASONS[sample.outcome] for sample in samples if not sample.outcome.conclusive)
+    return f"{unevaluable.total()} of {len(samples)}: {unevaluable.most_common(1)[0][0]}" if unevaluable else ""

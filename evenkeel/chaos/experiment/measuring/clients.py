@@ -1,0 +1,216 @@
+"""Starts probe pods on two nodes that the fault does not affect, and collects their samples."""
+
+from __future__ import annotations
+
+import logging
+
+from evenkeel.base import progress
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.clients import helper_pods
+from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
+from evenkeel.chaos.clients.prober.sample import Recording, write_recording
+from evenkeel.chaos.clients.probes import client, long_timeouts, placements, routes
+from evenkeel.chaos.clients.probes.client import POLL_S, Client
+from evenkeel.chaos.clients.probes.user_probes import ProbeError
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.safety import run_namespace
+from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.kube.clusters.cluster import Capability, ClusterError
+from evenkeel.kube.rest import RestError
+
+logger = logging.getLogger("evenkeel.experiments")
+
+PROBE_POD_COUNT = 2  # on different nodes, in case the fault unexpectedly takes one down
+START_TIMEOUT_S = 30.0
+MAX_SAMPLE_AGE_S = 3.0  # older samples do not show the current state
+NO_NODE_MESSAGE = (
+    "the policy's probes can't be sent from inside the cluster: "
+    "no node that this fault leaves running can run a probe pod; give them a `url`"
+)
+
+
+def check(run: ExperimentRun) -> None:
+    """Check that the clients can send the policy's probes.
+
+    Raises:
+        ProbeError: There are too many, no node is left for a client, or --app-expect can't be used.
+        RestError: Nodes or Services can't be read.
+    """
+    if len(_expected_text(run).encode()) > inside.MAX_EXPECTED_BYTES:
+        raise ProbeError(f"--app-expect may have at most {inside.MAX_EXPECTED_BYTES} bytes in the cluster; shorten it")
+    if not run.profile_probes.inside:
+        return
+    if len(_targets(run)) > inside.MAX_TARGETS:
+        raise ProbeError(
+            f"the in-cluster prober supports at most {inside.MAX_TARGETS} probes; shorten the policy's `probes`"
+        )
+    if _expected_text(run) and any(target.application == run.context.app for target in run.profile_probes.inside):
+        raise ProbeError("--app-expect does not apply to the policy's probes; give them an `expect_text`")
+    if not placements.candidates(run.context, *_nodes(run)):
+        raise ProbeError(NO_NODE_MESSAGE)
+
+
+def build_prober(run: ExperimentRun) -> None:
+    """Compile the prober, if necessary, for the nodes on which the probe pods will most likely run.
+
+    This comes before the watchdog and the baseline, which a busy compiler would disturb.
+
+    Raises:
+        ArtifactError: The prober can't be built.
+        RestError: Nodes or pods can't be listed.
+    """
+    if not run.context.internal_routes:
+        return
+    candidates = placements.candidates(run.context, *_nodes(run))
+    for placement in _next_placements(candidates, PROBE_POD_COUNT):
+        inside.binary(placement.architecture, progress.report)
+
+
+def _next_placements(candidates: list[placements.Placement], count: int) -> list[placements.Placement]:
+    """Return the best placement on each of the `count` best nodes."""
+    nodes = list(dict.fromkeys(placement.name for placement in candidates))[:count]
+    return [next(placement for placement in candidates if placement.name == node) for node in nodes]
+
+
+def _targets(run: ExperimentRun) -> list[Target]:
+    """Return the policy's probes, and the default ones of each application that has none from inside."""
+    context = run.context
+    targets = {target.name: target for target in run.profile_probes.inside}
+    covered = {target.application for target in targets.values()}
+    for target in routes.default_targets(
+        context.rest, context.applications, context.internal_routes, _expected_text(run)
+    ):
+        if target.application not in covered:
+            targets.setdefault(target.name, target)  # two applications may share a Service
+    return long_timeouts.with_copies(context, list(targets.values()))
+
+
+def start(run: ExperimentRun, lasts_s: float) -> None:
+    """Start the probe pods, which run for up to `lasts_s` seconds, and wait until they are Running.
+
+    If the fault affects every node, no pod is started and `run.unprobed_reasons` says so.
+
+    Raises:
+        ArtifactError: The prober can't be built for a node of another architecture.
+        RestError: No pod could be started, or no node is left for the policy's probes.
+    """
+    context = run.context
+    rest = context.rest
+    if not context.internal_routes:
+        return
+    targets = _targets(run)
+    if set(context.internal_routes) != {routes.DNS}:
+        reached = {target.application for target in targets}
+        run.unprobed_reasons += [
+            f"no Service leads to {app}" for app in context.applications if str(app) not in reached
+        ]
+    avoided, near = _nodes(run)
+    candidates = placements.candidates(context, avoided, near)
+    if not candidates:
+        architectures = ", ".join(inside.architectures())
+        run.unprobed_reasons.append(
+            f"no node can run a probe pod: each is hit by the fault, not Ready, or not one of {architectures}"
+        )
+        if run.profile_probes.inside:
+            raise RestError(NO_NODE_MESSAGE)
+    if not candidates or not targets:
+        return
+    removal = rollback(client.remove, "remove the pods that probe from inside", context.cluster, {"run": run.id})
+    run.active_session.journal.record("", removal)
+    if run.profile_probes.inside:
+        removal = rollback(client.remove_requests, "remove the probes' Secrets", context.cluster, {"run": run.id})
+        run.active_session.journal.record("", removal)
+    failed: list[str] = []
+    while candidates and len(run.clients) < PROBE_POD_COUNT:
+        tried = _next_placements(candidates, PROBE_POD_COUNT - len(run.clients))
+        created = [
+            Client(rest, run.id, placement, targets, run.samples_path.with_name(f"{run.id}-{placement.name}.samples"))
+            for placement in tried
+        ]
+        for probe_client in created:
+            probe_client.create_pod(lasts_s)
+        for probe_client in created:
+            if problem := wait_until_running(probe_client):
+                failed.append(f"on {probe_client.node}: {problem}")
+            else:
+                probe_client.start()
+                run.clients.append(probe_client)
+        occupied = {probe_client.node for probe_client in run.clients}
+        candidates = [
+            placement for placement in candidates if placement not in tried and placement.name not in occupied
+        ]
+    if not run.clients:
+        reasons = "; ".join(failed)
+        remedy = client.PROBE_POD_ADVICE.format(run_namespace.namespace(context.cluster))
+        raise RestError(f"no in-cluster probe pod could be started: {reasons}. To go on, {remedy}")
+
+
+def affected_nodes(fault: Fault, victim: Victim) -> frozenset[str]:
+    """Return the nodes that the fault disrupts. A fault on pods or on a single process does not affect their node."""
+    return (
+        frozenset(victim.nodes)
+        if victim.kind == "Node" or fault.requirements.capabilities - {Capability.NODE_EXEC}
+        else frozenset()
+    )
+
+
+def _nodes(run: ExperimentRun) -> tuple[frozenset[str], str]:
+    """Return the nodes to avoid, and the preferred node for a probe pod: the victim's, if the fault spares it."""
+    try:
+        victim = run.fault.select(run.context, run.experiment.target)
+    except ClusterError as error:
+        logger.debug("nothing is known of the victim yet: %s", error)  # the injection reports the error
+        return frozenset(), ""
+    affected = affected_nodes(run.fault, victim)
+    return affected, "" if affected else victim.node
+
+
+def _expected_text(run: ExperimentRun) -> str:
+    """Return the text that a response must contain, or an empty string if `--app-expect` applies to `--app-url`."""
+    return "" if run.settings.app_url else run.settings.app_expect
+
+
+def wait_until_running(probe_client: Client) -> str:
+    """Wait for the client's pod. Return an empty string if it runs, and otherwise its state. Raises `RestError`."""
+    state = ""
+    for _ in attempts(START_TIMEOUT_S, POLL_S):
+        pod = probe_client.read_pod()
+        if pod is not None and pod.status.phase == "Running" and probe_client.fits_node():
+            return ""
+        state = helper_pods.pod_state(pod)
+        if pod is None or pod.finished:
+            break
+    return state
+
+
+def current_recordings(run: ExperimentRun) -> list[Recording]:
+    """Return the recordings of the clients that have recent samples and whose node the fault does not affect."""
+    affected = affected_nodes(run.fault, run.victim)
+    return [
+        probe_client.recording()
+        for probe_client in run.clients
+        if probe_client.node not in affected and run.clock.now() - probe_client.last_line_at < MAX_SAMPLE_AGE_S
+    ]
+
+
+def latest_recordings(run: ExperimentRun) -> list[Recording]:
+    """Return the current probes or, while no client's log can be read, the last ones that arrived."""
+    hit_nodes = affected_nodes(run.fault, run.victim)
+    return current_recordings(run) or [
+        probe_client.recording() for probe_client in run.clients if probe_client.node not in hit_nodes
+    ]
+
+
+def read_back(run: ExperimentRun, until: float) -> None:
+    """Read and save all samples up to the monotonic time `until`, including those logged during an outage of the API.
+
+    Raises:
+        OSError: A samples file can't be written.
+    """
+    for probe_client in run.clients:
+        slowest = max([TIMEOUT_S, *(each.timeout_s for each in probe_client.targets if each.kind != LONG_TIMEOUT)])
+        probe_client.read_back(until + slowest - TIMEOUT_S)  # a probe is logged when it ends
+        write_recording(probe_client.file, probe_client.recording())

@@ -1,0 +1,121 @@
+"""The further steps of a fault on edges: check that it was complete, reset its connections, and watch for new ones.
+
+TCP survives a short loss of packets, so only a reset shows whether a client connects again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from evenkeel.base import progress
+from evenkeel.base.result.dependency_outcomes import Impairment
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.edges import Address, EdgeObservation, ResolvedEdge, ServiceName
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.faults.network import edge_filters, edge_resolution
+from evenkeel.chaos.faults.victim import NoVictimError
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.kube.clusters.nodes.pod_filter import Connection, PodState
+
+REFUSAL_S = 3.0
+RECONNECT_TIMEOUT_S = 10.0
+POLL_S = 0.2
+States = Mapping[str, PodState]
+
+
+def finish(run: ExperimentRun) -> None:
+    """Record what the filters did, and end a block by resetting its connections. Other faults are left alone.
+
+    Raises:
+        ClusterError: The API server or a node did not respond.
+        GuardError: The watchdog is gone.
+    """
+    victim = run.victim
+    if not victim.edges or run.cut_short or run.proven == NEVER:
+        return
+    guard = run.active_session.guard
+    before = after = edge_filters.read_states(run.context, victim)
+    run.connections_reset = run.clock.now()
+    if victim.edges[0].impairment is Impairment.BLOCK:
+        progress.report("resetting the connections")
+        edge_filters.reset_connections(run.context.with_guard(guard.check, run.monitor.change), victim)
+        for _ in attempts(REFUSAL_S, POLL_S):
+            guard.check()
+            run.monitor.check()
+        after = edge_filters.read_states(run.context, victim)
+    run.edge_observations = [_observe(run, number, before, after) for number in range(len(victim.edges))]
+
+
+def await_reconnections(run: ExperimentRun) -> None:
+    """Wait until each caller is seen to use its dependency again, and record which pods restarted or were replaced.
+
+    The probes of a caller with a fallback succeed even if it never connects again.
+
+    Raises:
+        ClusterError: The API server or a node did not respond.
+    """
+    observed = list(zip(run.victim.edges, run.edge_observations, strict=False))
+    for _ in attempts(RECONNECT_TIMEOUT_S if run.healthy < NEVER else 0, POLL_S):
+        waiting = [(edge, each) for edge, each in observed if each.hit_packets and not each.reconnected]
+        if not waiting:
+            break
+        states = edge_filters.read_states(run.context, run.victim)
+        for edge, observation in waiting:
+            observation.reconnected = bool(_sockets(edge, states) - observation.earlier_sockets)
+    for edge, observation in observed:
+        restarts = {pod.uid: pod.restarts for pod in edge_resolution.caller_pods(run.context, edge.caller)}
+        observation.replaced = any(pod.uid not in restarts for pod in edge.pods)
+        observation.restarted = any(restarts.get(pod.uid, 0) > pod.restarts for pod in edge.pods)
+
+
+def _observe(run: ExperimentRun, number: int, before: States, after: States) -> EdgeObservation:
+    edge = run.victim.edges[number]
+    blocked = edge.impairment is Impairment.BLOCK
+    survivors = _sockets(edge, before, established=True) & _sockets(edge, after, established=True)
+    return EdgeObservation(
+        hit_packets=edge_filters.hit_packets(before, number),
+        leak=_leak(run, number, after),
+        surviving_connections=len(survivors) if blocked else 0,
+        earlier_sockets=_sockets(edge, after),
+        reconnected=not blocked or any(state.connection_attempts.get(number) for state in after.values()),
+    )
+
+
+def _leak(run: ExperimentRun, number: int, states: States) -> str:
+    """Return how some of the edge's traffic may have escaped the filters, or an empty string."""
+    edge = run.victim.edges[number]
+    try:
+        for pod in edge_resolution.caller_pods(run.context, edge.caller):
+            if pod.uid not in states or number not in states[pod.uid].hit_packets:
+                return f"pod {pod.name} had no filter at the end of the fault, because it or its network is new"
+        if isinstance(edge.dependency, ServiceName):
+            added = edge_resolution.service_destinations(run.context, edge.dependency) - set(edge.destinations)
+            return f"{edge.dependency} got a new endpoint during the fault" if added else ""
+    except NoVictimError as error:
+        return str(error)
+    return _other_address(edge, edge.dependency, states)
+
+
+def _other_address(edge: ResolvedEdge, dependency: Address, states: States) -> str:
+    """A name may have other addresses for the caller than it had for the node."""
+    if edge_resolution.is_ip_address(dependency.host):
+        return ""
+    for _, connection in _connections(edge, states):
+        if connection.peer.port == dependency.port and connection.peer not in edge.destinations:
+            return f"the caller also used {connection.peer.address}, which may be another address of {dependency}"
+    return ""
+
+
+def _connections(edge: ResolvedEdge, states: States) -> Iterator[tuple[str, Connection]]:
+    for pod in edge.pods:
+        if pod.uid in states:
+            yield from ((pod.uid, connection) for connection in states[pod.uid].connections)
+
+
+def _sockets(edge: ResolvedEdge, states: States, *, established: bool = False) -> frozenset[tuple[str, int]]:
+    """Return the pod UID and the local port of each socket to the dependency, or only of the established ones."""
+    return frozenset(
+        (uid, connection.local_port)
+        for uid, connection in _connections(edge, states)
+        if connection.peer in edge.destinations and (connection.established or not established)
+    )

@@ -1,0 +1,130 @@
+"""Starts the measurements that run throughout an experiment: the prober, the observer and the `--data` writer.
+
+The prober sends API reads, API writes, and requests to the application and to the reference target.
+"""
+
+from __future__ import annotations
+
+import time
+
+import msgspec
+
+from evenkeel.chaos.clients import access
+from evenkeel.chaos.clients.data.system import DataError
+from evenkeel.chaos.clients.data.writer import Writer
+from evenkeel.chaos.clients.prober.config import REFERENCE, Config, Target
+from evenkeel.chaos.clients.prober.prober import Prober, ProberError
+from evenkeel.chaos.clients.probes import long_timeouts, user_probes
+from evenkeel.chaos.clients.probes.api_server import api_target
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import baseline, clients
+from evenkeel.chaos.experiment.measuring.baseline import NotMeasuredError
+from evenkeel.chaos.faults.etcd import etcd
+from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
+from evenkeel.chaos.faults.observers import pollers, probe_targets, write_url
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL
+from evenkeel.kube.artifacts.tools import ArtifactError
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.rest import RestError, resource_path
+
+MAX_DURATION_S = 1800.0  # an experiment that takes longer is not measured to its end, and can't pass
+DEFAULT_WRITE_RATE = 30.0  # writes a second to the system that a fault names, if --data is not given
+LIGHT_API_PROBE_INTERVAL_S = 0.4  # where the control plane is not the subject, probes must not slow its reaction
+API_READ_PROBE_PATH = "/api/v1/namespaces/kube-system?resourceVersion=0"
+EMPTY_LIST_QUERY = "?resourceVersion=0&fieldSelector=metadata.name%3Devenkeel"  # an empty list, from the cache
+REFERENCE_APP_PATH = "/hostname"  # a page that the reference application serves, and none of its probes
+
+
+def start(run: ExperimentRun) -> None:
+    """Start the measurements and wait for a baseline.
+
+    Raises:
+        NotMeasuredError: A measurement could not start, or there is no baseline.
+    """
+    context = run.context
+    fault = run.fault
+    try:
+        if by_type(fault.checks, SingleLeader):
+            run.etcd_leadership = (etcd.leadership_or_none(context), None)
+        probed = [*targets(run), *probe_targets(fault.observers, context)]
+        run.prober = Prober(
+            Config(
+                targets=probed,
+                samples=str(run.samples_path),
+                api=access.endpoint(context),
+                max_duration_s=MAX_DURATION_S,
+            )
+        )
+        run.prober.start()
+        access.refresh_credentials(context, run.prober)
+        selector = context.workload().spec.selector
+        follows_leaders = run.tests_control_plane or by_type(fault.checks, SingleLeader)
+        run.observer.start(selector, pollers(fault.observers, context), light=not follows_leaders)
+        clients.start(run, MAX_DURATION_S)
+        if data := run.settings.data_url or write_url(fault.observers, context):
+            rate = run.settings.data_rate if run.settings.data_url else DEFAULT_WRITE_RATE
+            run.writer = Writer(data, run.settings.samples_directory(), rate)
+            run.writer.start()
+    except (ProberError, RestError, ArtifactError, DataError, OSError) as error:
+        raise NotMeasuredError(f"could not start measuring availability before the fault: {error}") from error
+    baseline.establish(run)
+
+
+def cooldown(run: ExperimentRun) -> None:
+    """Go on measuring the recovered cluster for a short time, and check that it stays healthy."""
+    if run.healthy < NEVER:
+        time.sleep(run.experiment.cooldown_s)
+        if problems := run.context.health_problems():
+            run.problems.append(f"became unhealthy again after the recovery: {'; '.join(problems)}")
+
+
+def application_url(cluster: Cluster) -> str:
+    """Return the external URL of the provider's reference application, or an empty string if it has none."""
+    app = cluster.external_urls().app
+    return f"{app}{REFERENCE_APP_PATH}" if app else ""
+
+
+def targets(run: ExperimentRun) -> list[Target]:
+    """Return the prober's targets for this cluster. Each write probe creates a ConfigMap with a unique key.
+
+    Reads are served from the API server's cache, like those of controllers and kubelets, so they do not need etcd. New
+    and reused connections are separate targets.
+    """
+    context = run.context
+    external_urls = context.cluster.external_urls()
+    namespace = context.cluster.confined_to
+    read = resource_path("pods", namespace) + EMPTY_LIST_QUERY if namespace else API_READ_PROBE_PATH
+    probed = [
+        api_target(context, read, name="api-read", kind="api-read"),
+        api_target(context, read, name="api-read-reused", kind="api-read", reuse=True),
+        api_target(
+            context,
+            CONFIG_MAPS_PATH,
+            name="api-write",
+            kind="api-write",
+            method="POST",
+            headers={"Content-Type": "application/json"},
+            body=_write_body(run.id),
+            reuse=True,
+            interval_s=context.cluster.costly_probe_interval_s,  # each write costs every member of etcd a sync
+        ),
+    ]
+    if not run.tests_control_plane:
+        probed = [msgspec.structs.replace(target, interval_s=LIGHT_API_PROBE_INTERVAL_S) for target in probed]
+    if namespace:  # thousands of ConfigMaps would use up the team's quota, and pod faults do not touch etcd
+        probed = [target for target in probed if target.kind != "api-write"]
+    probed += [*user_probes.from_options(context, run.settings), *run.profile_probes.outside]
+    if external_urls.control:
+        probed.append(Target(name=REFERENCE, kind=REFERENCE, url=external_urls.control))
+    return long_timeouts.with_copies(context, probed)
+
+
+def _write_body(run: str) -> str:
+    body = {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "metadata": {"generateName": "write-", "labels": {RUN_LABEL: run}},
+        "data": {"key": "{seq}"},
+    }
+    return msgspec.json.encode(body).decode()

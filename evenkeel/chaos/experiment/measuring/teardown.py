@@ -1,0 +1,129 @@
+"""The end of an experiment: read the remaining evidence, then remove everything it created."""
+
+from __future__ import annotations
+
+from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader
+from evenkeel.chaos.clients.data import evaluation, readback
+from evenkeel.chaos.clients.data.history import HistoryError
+from evenkeel.chaos.clients.data.system import DataError, display_url
+from evenkeel.chaos.clients.data.writer import Writer
+from evenkeel.chaos.clients.prober.outage import Interval
+from evenkeel.chaos.clients.prober.sample import SamplesError
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import clients
+from evenkeel.chaos.faults.etcd import etcd
+from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader, by_type, check_after_rollback
+from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.history.observer import LEASES, STATIC_PODS
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.result import UNKNOWN, Check, checked
+from evenkeel.kube.clusters.cluster import ClusterError
+
+DATA_CHECK_NAME = "data"  # the name of the check on the --data system
+
+
+def run_final_checks(run: ExperimentRun) -> None:
+    """Check the acknowledged writes and the leaders before the evidence is removed."""
+    if run.injected == NEVER:
+        return
+    if run.traffic is not None:
+        run.traffic.stop()
+    _check_observations(run)
+    if run.writer is not None:
+        run.checks.append(_check_data(run.writer, run.injected, run.rollback_finished))
+    run.probed_until = run.clock.now()
+    run.active_prober.stop()
+    run.read_cpu_usage()  # only now, because entering the nodes can disturb the probes
+    clients.read_back(run, run.probed_until)
+    try:
+        samples = run.active_prober.recording().samples
+    except (OSError, SamplesError) as error:
+        run.checks.append(checked(acknowledged_writes.CHECK_NAME, None, f"the recorded probes can't be read: {error}"))
+        return
+    record = InjectionRecord(
+        fault=run.fault.id,
+        profile=run.profile,
+        samples=samples,
+        injected=run.injected,
+        injection_finished=run.injection_finished,
+        proven=run.proven,
+        rollback_started=run.rollback_started,
+        rollback_finished=run.rollback_finished,
+    )
+    if namespace := run.context.cluster.confined_to:
+        message = f"only namespace {namespace} was observed: not nodes, the control plane or API writes"
+        run.checks.append(Check(name="cluster", verdict=UNKNOWN, message=message, affects_verdict=False))
+    else:
+        run.checks.append(
+            acknowledged_writes.check(
+                run.context.rest,
+                run.id,
+                samples["api-write"],
+                injected=run.injected,
+                healed=run.rollback_finished,
+                forgotten=Interval(run.injected, run.injection_finished) if run.fault.disruption.loses_writes else None,
+            )
+        )
+    try:
+        run.checks += check_after_rollback(run.fault.checks, run.context, run.victim, record)
+    except ClusterError as error:
+        run.checks.append(checked("afterwards", None, f"could not be checked: {error}"))
+
+
+def _check_data(writer: Writer, injected: float, healed: float) -> Check:
+    """Read back the history of the `--data` system, and check that it kept every acknowledged write."""
+    location = display_url(writer.url)
+    try:
+        writer.stop()
+        readback.read_back(writer.path, writer.url)
+        account = evaluation.evaluate(writer.path)
+    except (DataError, HistoryError, OSError) as error:
+        return Check(
+            name=DATA_CHECK_NAME, subject=location, verdict=UNKNOWN, message=f"{location} was not checked: {error}"
+        )
+    summary = "; ".join(evaluation.explain(account, evaluation.coverage_gaps(account, injected, healed)))
+    verdict = evaluation.verdict(account, injected, healed)
+    return Check(
+        name=DATA_CHECK_NAME,
+        subject=location,
+        verdict=verdict,
+        message=f"{location}: {summary}; history {writer.path.name}",
+    )
+
+
+def _check_observations(run: ExperimentRun) -> None:
+    """Add the checks that need only the observer, not the prober."""
+    fault = run.fault
+    observer = run.observer
+    for check in by_type(fault.checks, SingleLeader):
+        times = {"injected": run.injected, "until": run.clock.now()}
+        run.checks.append(
+            single_leader.evaluate(
+                observer.elections, observer.poll_history(LEASES), **times, asked_to_end=check.graceful_shutdown
+            )
+        )
+        run.etcd_leadership = (
+            run.etcd_leadership[0],
+            etcd.leadership_or_none(run.context) if run.etcd_leadership[0] is not None else None,
+        )
+    for restart_check in by_type(fault.checks, NoOtherRestarts):
+        targeted = set(restart_check.expected_pods(run.victim))
+        run.checks.append(
+            coupled_restarts.evaluate(observer.changes, targeted, run.injected, observer.poll_history(STATIC_PODS))
+        )
+
+
+def clean_up(run: ExperimentRun) -> None:
+    """Stop the traffic and all measurements, and roll back the experiment's remaining journal entries."""
+    if run.traffic is not None:
+        run.traffic.stop()
+    if run.prober is not None:
+        run.prober.stop()
+    for client in run.clients:
+        client.stop()
+    run.observer.stop()
+    if run.writer is not None:
+        run.writer.abandon()
+    if run.session is not None:
+        result = run.session.clean_up()
+        run.problems += [f"not undone: {text}; run `evenkeel cluster heal`" for text in result.failed]

@@ -1,0 +1,185 @@
+"""Runs experiments by name, with audits before and after them, and shows what a run would do."""
+
+from __future__ import annotations
+
+import logging
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from evenkeel.base.crash import raise_if_crash, reporting_crashes
+from evenkeel.chaos.checks.audits import Audits, for_cluster
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.run import run as run_one
+from evenkeel.chaos.experiment.steps import consent, injection, preparation
+from evenkeel.chaos.faults import experiment
+from evenkeel.chaos.faults.catalogue import fault as find
+from evenkeel.chaos.faults.experiment import Experiment, UnknownExperimentError
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.files import custom
+from evenkeel.chaos.result import Result
+from evenkeel.chaos.safety import lease, run_namespace, safety_session
+from evenkeel.chaos.safety.journal import JournalError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.rest import Rest, RestError
+
+logger = logging.getLogger("evenkeel.experiments")
+
+DISRUPTION_NOT_ALLOWED = (
+    "nothing was changed: this experiment disrupts the cluster, which is not allowed by default. "
+    "Allow it with --allow-disruption, or EVENKEEL_ALLOW_DISRUPTION=yes for plain `chaos run`"
+)
+
+
+class UsageError(Exception):
+    """The request is invalid. The message says what is allowed."""
+
+
+class Plan(msgspec.Struct, frozen=True, kw_only=True):
+    """The result of a dry run: what an experiment would do, and why it would be refused."""
+
+    name: str
+    fault: str
+    planned_action: str = msgspec.field(name="would")  # empty if no victim could be chosen
+    rollback_description: str = msgspec.field(name="undo")
+    refusals: list[str]
+    blast_radius: list[str] = []  # the services whose last Ready pod would be hit
+    not_applicable: str = ""  # why this cluster cannot have the fault at all
+
+
+def find_experiment(name: str, target: str = "") -> tuple[Experiment, Fault]:
+    """Return the experiment and its fault for a name, a fault id or the path of a Chaos Toolkit file.
+
+    `target` overrides the experiment's default target.
+
+    Raises:
+        UsageError: The experiment or the target is unknown, or the file is invalid.
+    """
+    try:
+        if Path(name).suffix in (".yaml", ".yml", ".json"):
+            chosen, fault = custom.read(Path(name))
+        else:
+            chosen = experiment.find(name)
+            fault = find(chosen.fault)
+    except (UnknownExperimentError, custom.NotAnExperimentError, OSError) as error:
+        raise UsageError(str(error)) from error
+    target = target or chosen.target
+    if target not in fault.targets:
+        choices = ", ".join(f"{name} ({description})" for name, description in fault.targets.items())
+        raise UsageError(f"{chosen.name}: unknown target {target!r}; choose from {choices}")
+    return msgspec.structs.replace(chosen, target=target), fault
+
+
+def run(name: str, settings: Settings, target: str = "", audits: Audits | None = None) -> Result:
+    """Run one experiment, with `audits` before and after it if they are given.
+
+    Errors during the experiment are reported in the result's verdict and reason.
+
+    Raises:
+        UsageError: The experiment or the target is unknown, or disruption is not allowed.
+        InternalError: Evenkeel crashed. The fault was rolled back.
+    """
+    chosen, fault = find_experiment(name, target)
+    if not settings.allow_disruption:
+        raise UsageError(DISRUPTION_NOT_ALLOWED)
+    return run_one(chosen, settings, fault, audits=audits)
+
+
+def audits_for(settings: Settings) -> Audits:
+    """Return the audits for the cluster that `settings` select. Raises `ClusterError` or `ProfileError`."""
+    return for_cluster(settings.open_cluster(), settings.load_profile())
+
+
+def plan(name: str, settings: Settings, target: str = "") -> Plan:
+    """Return what the experiment would do, and to which object. This only reads from the cluster.
+
+    Raises:
+        UsageError: The experiment or the target is unknown.
+        ClusterError: The cluster can't be read.
+        ProfileError: The profile is invalid.
+    """
+    chosen, fault = find_experiment(name, target)
+    return dry_run(chosen, settings, fault)
+
+
+def dry_run(chosen: Experiment, settings: Settings, fault: Fault) -> Plan:
+    """Return what `chosen` would do with `fault`. Raises `ClusterError`, `ProfileError` or `InternalError`."""
+    experiment_run = preparation.open_run(chosen, settings, fault)
+    experiment_run.context.cluster.dry_run = True
+    refusals: list[str] = []
+    radius = consent.BlastRadius()
+    action = ""
+    undo = ""
+    try:
+        with reporting_crashes():
+            preparation.check(experiment_run)
+    except preparation.NotStartedError as error:
+        refusals.append(str(error))
+    if not experiment_run.not_applicable and not preparation.beyond_namespace(experiment_run.context, fault):
+        try:
+            victim = fault.select(experiment_run.context, chosen.target)
+            action = f"{fault.title}: {victim}"
+            radius = consent.blast_radius(experiment_run.context, fault, victim)
+            refusals += [str(refusal) for refusal in injection.refusals(experiment_run, victim, radius)]
+            try:
+                rollback = fault.rollback(experiment_run.context, victim)
+                undo = rollback.text if rollback else "not needed, the cluster recovers by itself"
+            except RestError:
+                raise  # an API error is a reason not to start
+            except ClusterError as error:
+                undo = f"not known in a dry run, which does not enter the node: {error}"
+        except Exception as error:  # a dry run on a broken cluster says so and goes on
+            raise_if_crash(error)
+            refusals.append(str(error) or type(error).__name__)
+    return Plan(
+        name=chosen.name,
+        fault=fault.id,
+        planned_action=action,
+        rollback_description=undo,
+        refusals=refusals,
+        blast_radius=radius.describe(),
+        not_applicable=experiment_run.not_applicable,
+    )
+
+
+def busiest_target(name: str, settings: Settings) -> str:
+    """Return the experiment's target that hits the most Ready pods of the application. This only reads.
+
+    The result is empty, for the default target, if no victim can be chosen: the run then reports why.
+    """
+    chosen, fault = find_experiment(name)
+    context = preparation.open_run(chosen, settings, fault).context
+    replicas = {}
+    for target in fault.targets:
+        with suppress(ClusterError):
+            replicas[target] = fault.select(context, target).replicas
+    return max(replicas, key=replicas.__getitem__, default="")
+
+
+def settings_for(cluster: Cluster, **others: Any) -> Settings:
+    """Return the settings that select an already opened cluster. `others` are further fields of `Settings`."""
+    return Settings(**others).for_cluster(cluster)
+
+
+def check_reachable(cluster: Cluster) -> None:
+    """Raise `ClusterError` unless the cluster's API responds. Missing permissions are left for preflight to report."""
+    try:
+        Rest.for_cluster(cluster).request("GET", "/version")
+    except RestError as error:
+        raise ClusterError(f"cluster {cluster.name!r} does not respond: {error}; check the kubeconfig") from error
+
+
+def refuse_if_busy(cluster: Cluster) -> None:
+    """Raise `LeaseBusyError` while another run disrupts the cluster, because each would measure the other's faults."""
+    with suppress(RestError):  # missing permissions are reported before the first experiment
+        lease.refuse_if_busy(Rest.for_cluster(cluster), run_namespace.namespace(cluster))
+
+
+def clean_up(settings: Settings) -> None:
+    """Remove what the experiments shared and stop the watchdog. Cluster and journal errors are only logged."""
+    try:
+        safety_session.end(settings.open_cluster())
+    except (ClusterError, JournalError) as error:
+        logger.warning("left to the watchdog: %s", error)

@@ -1,0 +1,1 @@
+"""The steps of a block. They know nothing of its clients."""

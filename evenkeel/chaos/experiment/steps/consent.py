@@ -1,0 +1,58 @@
+"""Refuses a fault that would take a service down, unless the user has accepted that outage."""
+
+from __future__ import annotations
+
+import msgspec
+
+from evenkeel.base.profile import Profile, matches_any_glob
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.safety.blast_radius import AffectedService, read_affected
+from evenkeel.chaos.safety.preflight import Refusal
+from evenkeel.kube.clusters.cluster import ClusterError
+
+ADDON_SERVICE_PATTERNS = ("kube-system/*", "local-path-storage/*")  # installed by the provider of a disposable cluster
+
+
+class BlastRadius(msgspec.Struct, frozen=True):
+    """The services that would lose their last Ready pod. If `error` is set, they could not be determined."""
+
+    services: list[AffectedService] = []
+    error: str = ""
+
+    def describe(self) -> list[str]:
+        """Return one line for each service, or one that says why they are unknown."""
+        if self.error:
+            return [f"unknown services: {self.error}"]
+        return [str(service) for service in self.services]
+
+
+def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> BlastRadius:
+    """Return the blast radius of `fault` on `victim`. This only reads from the cluster."""
+    try:
+        footprints = fault.disruption.footprints(context, victim)
+        return BlastRadius(read_affected(context.rest, footprints, confined=bool(context.cluster.confined_to)))
+    except ClusterError as error:
+        return BlastRadius(error=str(error))
+
+
+def refusals(radius: BlastRadius, settings: Settings, profile: Profile, *, disposable: bool) -> list[Refusal]:
+    """Return a refusal for the part of `radius` that nobody has accepted. An unknown radius needs consent too."""
+    if settings.accept_outage:
+        return []
+    advice = "to run the fault anyway, add --accept-outage"
+    if radius.error:
+        return [Refusal("the blast radius is unknown", radius.error, advice)]
+    accepted = [*profile.disruption.accept_outage, *(ADDON_SERVICE_PATTERNS if disposable else ())]
+    services = [
+        str(service)
+        for service in radius.services
+        if not matches_any_glob(f"{service.namespace}/{service.name}", accepted)
+    ]
+    return (
+        [Refusal(", ".join(services), "the fault would hit every Ready pod and cause an outage", advice)]
+        if services
+        else []
+    )

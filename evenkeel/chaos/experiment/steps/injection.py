@@ -1,0 +1,190 @@
+"""Injects a fault: chooses a victim, records the rollback, injects, and verifies that the fault took effect."""
+
+from __future__ import annotations
+
+import logging
+from fnmatch import fnmatchcase
+
+from evenkeel.base import progress
+from evenkeel.base.crash import raise_if_crash
+from evenkeel.base.result.matrix import ROLLOUT_KINDS
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.checks import audit_detection
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import baseline
+from evenkeel.chaos.experiment.steps import consent
+from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults.fault_checks import Stage, audited_controls
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.node_replacement import VictimNodes
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.safety.interrupt import Interrupted
+from evenkeel.chaos.safety.preflight import Refusal, RefusedError
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
+
+logger = logging.getLogger("evenkeel.experiments")
+
+POLL_S = 0.2
+
+
+def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) -> list[Refusal]:
+    """Return all reasons not to inject the fault into `victim` now.
+
+    Only the application's namespace, the run's namespace and those named in the profile may be disrupted, except by a
+    built-in fault on a disposable cluster. The blast radius is ignored for a fault under `disruption.beyond`.
+
+    Raises:
+        RestError: The cluster could not be read.
+    """
+    fault = run.fault
+    context = run.context
+    permitted = run.profile.disruption
+    anywhere = context.cluster.disposable and catalogue.is_built_in(fault)
+    allowed = [context.app_namespace, NAMESPACE, *permitted.namespaces]
+    advice = "add it to disruption.namespaces in the policy, or leave this fault out"
+    outside = [
+        Refusal(str(victim), f"disruption is not permitted in namespace {namespace}", advice)
+        for namespace in fault.disruption.namespaces(victim)
+        if not anywhere and not any(fnmatchcase(namespace, glob) for glob in allowed)
+    ]
+    if outside:
+        return outside
+    if run.experiment.target in fault.application_targets and not _is_hit(context, victim):
+        advice = "the fault would not test it; spread its pods, or name another application with --app"
+        return [Refusal(str(victim), f"has no Ready pod of {context.app}", advice)]
+    if fault.id in permitted.beyond:
+        return []
+    refused = fault.disruption.refusals(context, victim)
+    if not fault.disruption.total_loss:  # a total loss has its own, stricter permission
+        refused += consent.refusals(radius, run.settings, run.profile, disposable=context.cluster.disposable)
+    return refused
+
+
+def prepare(run: ExperimentRun) -> None:
+    """Choose the victim, record the rollback and read the evidence from before the fault.
+
+    Raises:
+        NoVictimError: The cluster has nothing that this fault could hit.
+        RefusedError: The victim must not be hit.
+        GuardError: The watchdog is gone.
+    """
+    fault = run.fault
+    victim = fault.select(run.context, run.experiment.target)
+    radius = consent.blast_radius(run.context, fault, victim)
+    if refused := refusals(run, victim, radius):
+        raise RefusedError(refused)
+    run.victim = victim
+    run.blast_radius = radius.describe()
+    run.hit = _applications_hit(run.context, victim)
+    for service in run.blast_radius:
+        progress.report(f"accepted outage: {service}")
+    if (rollback := fault.rollback(run.context, victim)) is not None:
+        run.journal_entry = run.active_session.journal.record(fault.id, rollback)
+    context = run.context.with_guard(run.active_session.guard.check, run.monitor.change)
+    if fault.requirements.setup is not None:
+        fault.requirements.setup(context, victim)
+    if fault.requirements.capabilities and victim.nodes:
+        context.cluster.connect_nodes(victim.nodes)  # before the baseline, so that no pod has to start within the fault
+    for control in (
+        *audited_controls(fault.checks, Stage.BEFORE_EFFECT),
+        *audited_controls(fault.checks, Stage.IN_EFFECT),
+    ):
+        run.control_baselines[control] = audit_detection.read_baseline(run.context.cluster, run.profile, control)
+    run.read_cpu_usage()
+    if run.prober is not None:
+        baseline.reestablish_if_broken(run)
+    _audit(run, Stage.BEFORE_INJECTION, victim.name, audit_detection.BEFORE_FAULT)
+    if fault.requirements.capabilities or victim.kind == "Node":
+        run.victim_nodes = VictimNodes(
+            run.context.nodes(), victim.nodes, must_return=bool(fault.requirements.capabilities)
+        )
+    run.before = dict(fault.evidence(run.context, victim))
+
+
+def _applications_hit(context: ExperimentContext, victim: Victim) -> list[str] | None:
+    """Return the workloads that lose Ready pods with the victim, and their Services; None for other kinds of victim."""
+    if victim.kind not in ("Pod", "Pods", "Node", "Zone", *ROLLOUT_KINDS):
+        return None
+    hit = []
+    for app in context.applications:
+        if _is_hit(context.about(app), victim):
+            hit += [str(app), f"Service {app.namespace}/{app.service}"] if app.service else [str(app)]
+    return hit
+
+
+def _is_hit(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether the victim is the context's application, one of its Ready pods, or a node that runs one."""
+    app = context.applications[0]
+    if victim.kind in ROLLOUT_KINDS:
+        return app.kind in ROLLOUT_KINDS and app.namespace == victim.namespace and app.name in victim.names
+    return any(
+        pod.metadata.uid in victim.uids if victim.uids else pod.spec.node_name in victim.nodes
+        for pod in context.app_pods()
+        if pod.ready
+    )
+
+
+def inject(run: ExperimentRun) -> None:
+    """Inject the prepared fault. Raises `GuardError` if the watchdog is gone, and whatever the fault raises."""
+    guard = run.active_session.guard
+    progress.report(f"{run.fault.title}: {run.victim}")
+    guard.check()
+    run.injected = run.clock.now()
+    try:
+        run.fault.inject(run.context.with_guard(guard.check, run.monitor.change), run.victim)
+    except Interrupted:
+        run.monitor.check()  # Chaos Toolkit reports a stop like any other interruption
+        raise
+    run.injection_finished = run.clock.now()
+    guard.check()  # raises if this process was paused, so that the change is rolled back at once
+    logger.info("injected %s: %s", run.fault.title, run.victim)
+
+
+def prove(run: ExperimentRun) -> None:
+    """Wait until the evidence proves the fault, and run the audits that must find it. Raises `GuardError`."""
+    fault = run.fault
+    victim = run.victim
+    guard = run.active_session.guard
+    _audit(run, Stage.BEFORE_EFFECT, victim.node)
+    last_error: Exception | None = None
+    for _ in attempts(fault.timing.verify_timeout_s, POLL_S):
+        guard.check()  # no fault stays in place without a watchdog
+        run.monitor.check()
+        try:
+            run.after = dict(fault.evidence(run.context, victim))
+            last_error = None
+            if fault.verify(victim, run.before, run.after):
+                run.proven = run.clock.now()
+                break
+        except Exception as error:  # any request can fail in a disrupted cluster, so retry
+            last_error = error
+    else:
+        raise_if_crash(last_error)
+        detail = f"; the last attempt to check failed: {last_error}" if last_error else ""
+        run.problems.append(
+            f"timed out after {fault.timing.verify_timeout_s:.0f} s waiting for proof of {fault.id} on {victim}: "
+            f"before {run.before}, after {run.after}{detail}"
+        )
+    _audit(run, Stage.IN_EFFECT, victim.node)
+
+
+def _audit(run: ExperimentRun, stage: Stage, about: str, when: str = audit_detection.DURING_FAULT) -> None:
+    """Add a check for each control that must have a finding about the object `about` at this `stage`."""
+    for control in audited_controls(run.fault.checks, stage):
+        control_baseline = run.control_baselines.get(control)
+        run.checks.append(
+            audit_detection.check(run.context.cluster, run.profile, control, about, when, before=control_baseline)
+        )
+
+
+def refresh_evidence(run: ExperimentRun) -> None:
+    """Read the evidence again at the end of the observation, because leaders may have moved since the proof."""
+    if run.proven == NEVER:
+        return
+    try:
+        after = dict(run.fault.evidence(run.context, run.victim))
+        if run.fault.verify(run.victim, run.before, after):
+            run.after = after
+    except Exception as error:  # the earlier evidence is sufficient
+        logger.debug("no further evidence: %s", error)

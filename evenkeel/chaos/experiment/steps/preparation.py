@@ -1,0 +1,302 @@
+"""Prepares an experiment: checks whether it may start, then starts the watchdog and takes the Lease."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.model import NEEDS_CLUSTER
+from evenkeel.chaos.checks.outage_limit import read_classes
+from evenkeel.chaos.clients.probes import client, user_probes
+from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
+from evenkeel.chaos.context.application import NAME_FORMATS, Application, exists, fault_permissions, resolve
+from evenkeel.chaos.context.edges import NamedEdge
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import clients, probing, teardown
+from evenkeel.chaos.experiment.steps import stop_conditions
+from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.history.observer import Observer
+from evenkeel.chaos.safety import preflight, run_namespace, safety_session
+from evenkeel.chaos.safety.guard import GuardError
+from evenkeel.chaos.safety.journal import JournalError
+from evenkeel.chaos.safety.lease import LeaseBusyError
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
+from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.chaos.safety.state import StateError
+from evenkeel.kube import kubeconfig
+from evenkeel.kube.artifacts.tools import ArtifactError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.nodes.shells import pod
+from evenkeel.kube.rest import Rest, RestError
+
+LEASES = ("leases", "coordination.k8s.io")
+BASE_PERMISSIONS = (
+    *allow("create get update delete", *LEASES, run_namespace.NAMESPACE),
+    *allow("create list deletecollection", "configmaps", "", run_namespace.NAMESPACE),
+    *allow("get", "namespaces"),
+    *allow("list", "nodes"),
+    *allow("list", "pods", "", "kube-system"),
+    *allow("list watch", *LEASES, "kube-system"),
+)
+"""The permissions that every experiment needs for its Lease, its write probes and its observer."""
+
+APPLICATION_PERMISSIONS = (
+    *allow("list", "pods", "", APP_NAMESPACE),
+    *allow("list", "endpointslices", "discovery.k8s.io", APP_NAMESPACE),
+)
+"""The permissions needed in each application's namespace, in addition to reading the application itself."""
+
+CLIENT_PERMISSIONS = (*allow("list", "services", "", APP_NAMESPACE), *client.PERMISSIONS)
+"""The permissions needed to run probe pods inside the cluster."""
+
+NODE_POD_PERMISSIONS = (
+    *allow("create delete get list", "pods", "", pod.NAMESPACE),
+    # A websocket is opened by GET: API servers of different versions ask for one or the other.
+    *allow("create get", "pods/exec", "", pod.NAMESPACE),
+    *allow("get", "nodes"),
+    *allow("list", "pods"),
+)
+"""The permissions needed to access nodes through privileged pods, apart from creating their namespace."""
+
+MIN_PROBE_RATE = 2  # requests a second; at a lower rate, the baseline would treat samples as stale
+MAX_PROBE_RATE = 100
+
+
+class NotStartedError(Exception):
+    """The experiment was refused or has no watchdog. No fault was injected."""
+
+
+def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> ExperimentRun:
+    """Return a new experiment run on the cluster that `settings` select. This only reads from the cluster.
+
+    Raises:
+        ClusterError: The cluster or the applications can't be read.
+        ProfileError: The profile is invalid.
+        ValueError: `--app` or `--edge` has an invalid format, or `--app-rate` is out of range.
+    """
+    if not MIN_PROBE_RATE <= settings.app_rate <= MAX_PROBE_RATE:
+        raise ValueError(
+            f"--app-rate {settings.app_rate:g}: choose {MIN_PROBE_RATE} to {MAX_PROBE_RATE} requests a second"
+        )
+    cluster = settings.open_cluster()
+    profile = settings.load_profile()
+    rest = Rest.for_cluster(cluster)
+    named_edges = settings.named_edges if fault.requirements.edges else ()
+    edges = [replace(edge, caller=replace(resolve(rest, edge.caller), service="")) for edge in named_edges]
+    context = ExperimentContext(
+        cluster,
+        rest,
+        _applications(rest, settings, edges),
+        edges=list(dict.fromkeys(edges)),
+        target=experiment.target,
+        internal_routes=profile.inside_during(fault.id),
+        leader_selector=settings.leader,
+        external_url=settings.app_url or probing.application_url(cluster),
+    )
+    return ExperimentRun(experiment, fault, settings, context, profile, Observer(context))
+
+
+def _applications(rest: Rest, settings: Settings, edges: Sequence[NamedEdge]) -> list[Application]:
+    """Return the applications of `--app`, and then the other callers of `edges`. With edges, `--app` has no default."""
+    named = () if edges and settings.app == Settings().app else settings.applications
+    applications = [resolve(rest, app) for app in named]
+    workloads = {str(app) for app in applications}
+    return [*applications, *dict.fromkeys(edge.caller for edge in edges if str(edge.caller) not in workloads)]
+
+
+def check_settings(settings: Settings) -> None:
+    """Raise `RefusedError` if every experiment with these settings would be refused. This only reads."""
+    cluster = settings.open_cluster()
+    refusals = not_permitted(settings, settings.load_profile(), cluster)
+    refusals += _outside_namespace(settings.applications, cluster.confined_to)
+    with suppress(RestError):  # each experiment's preflight reports missing permissions
+        refusals += _missing_application(Rest.for_cluster(cluster), settings.applications[0])
+    if refusals:
+        raise preflight.RefusedError(refusals)
+
+
+def check(run: ExperimentRun) -> None:
+    """Run the preflight checks of the fault and of its measurement, which change nothing.
+
+    Raises:
+        NotStartedError: The experiment must not start, or does not apply to this cluster.
+    """
+    check_fault(run)
+    try:
+        if refusals := _define_probes(run):
+            raise preflight.RefusedError(refusals)
+        run.service_classes = read_classes(run.context, run.settings, run.profile)
+        stop_conditions.require_clear(stop_conditions.on_prometheus(run))
+        traffic_preflight.check(run.settings)
+    except RestError as error:
+        raise _request_failed(run, error) from error
+    except (user_probes.ProbeError, preflight.RefusedError, ValueError) as error:
+        raise NotStartedError(str(error)) from error
+
+
+def build_prober(run: ExperimentRun) -> None:
+    """Compile the in-cluster prober if this installation lacks it.
+
+    Raises:
+        NotStartedError: It can't be built.
+    """
+    try:
+        clients.build_prober(run)
+    except ArtifactError as error:
+        raise NotStartedError(str(error)) from error
+    except RestError as error:
+        raise _request_failed(run, error) from error
+
+
+def check_fault(run: ExperimentRun) -> None:
+    """Check the consent, capabilities and permissions that the fault needs, and the health of the cluster.
+
+    Raises:
+        NotStartedError: The fault must not be injected, or does not apply to this cluster.
+    """
+    context = run.context
+    cluster = context.cluster
+    fault = run.fault
+    if reason := beyond_namespace(context, fault):
+        raise NotStartedError(reason)
+    needed = fault.requirements.capabilities_for(run.experiment.target)
+    for capability in sorted(needed - cluster.capabilities):
+        run.not_applicable = f"{fault.id} needs {capability}: {cluster.unsupported_reason(capability)}"
+        raise NotStartedError(run.not_applicable)
+    beyond = cluster.disposable or fault.id in run.profile.disruption.beyond
+    try:
+        refusals = not_permitted(run.settings, run.profile, cluster)
+        refusals += preflight.require_opt_in(fault.id, fault.disruption.total_loss, beyond)
+        refusals += preflight.require_permissions(context.rest, permissions(context, fault), cluster.confined_to)
+        refusals += _missing_application(context.rest, context.applications[0])
+        if not refusals:
+            if fault.requirements.why_not_applicable is not None:
+                run.not_applicable = fault.requirements.why_not_applicable(context)
+            if not run.not_applicable and not cluster.confined_to:
+                refusals = preflight.wait_until_healthy(context.rest, run.experiment.preflight_timeout_s)
+    except RestError as error:
+        raise _request_failed(run, error) from error
+    if refusals:
+        raise NotStartedError(str(preflight.RefusedError(refusals)))
+    if run.not_applicable:
+        raise NotStartedError(run.not_applicable)
+
+
+def _request_failed(run: ExperimentRun, error: RestError) -> NotStartedError:
+    narrower = error.status == 403 and run.fault.requirements.namespaced and not run.context.cluster.confined_to
+    hint = f". With rights in one namespace only, add -n {run.context.app_namespace}" if narrower else ""
+    return NotStartedError(f"{error}{hint}")
+
+
+def _define_probes(run: ExperimentRun) -> list[preflight.Refusal]:
+    """Resolve the user's probes, and return the permissions that they lack. Raises `ProbeError`, `RestError`."""
+    context = run.context
+    run.profile_probes = user_probes.from_profile(context, run.profile)
+    user_probes.from_options(context, run.settings)
+    clients.check(run)
+    needed = [
+        replace(permission, namespace=run_namespace.namespace(context.cluster))
+        for permission in client.SECRET_PERMISSIONS
+    ]
+    return (
+        preflight.require_permissions(context.rest, needed, context.cluster.confined_to)
+        if run.profile_probes.inside
+        else []
+    )
+
+
+def needs_cluster(context: ExperimentContext, fault: Fault) -> bool:
+    """Return whether the run is confined to a namespace, and the fault can't be."""
+    return bool(context.cluster.confined_to) and not fault.requirements.namespaced
+
+
+def beyond_namespace(context: ExperimentContext, fault: Fault) -> str:
+    """Return why the experiment would leave the namespace that the run is confined to; empty if it would not."""
+    if needs_cluster(context, fault):
+        return f"refused: this run is confined to {context.cluster.confined_to}, and {fault.id} {NEEDS_CLUSTER}"
+    refusals = _outside_namespace(context.applications, context.cluster.confined_to)
+    return str(preflight.RefusedError(refusals)) if refusals else ""
+
+
+def _outside_namespace(applications: Sequence[Application], confined_to: str) -> list[preflight.Refusal]:
+    return [
+        preflight.Refusal(str(app), f"is outside namespace {confined_to}", f"give --app {confined_to}/NAME")
+        for app in applications
+        if confined_to not in ("", app.namespace)
+    ]
+
+
+def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
+    """Return all API permissions that an experiment with `fault` needs. Raises `RestError` if a request fails."""
+    return [
+        *(() if context.cluster.confined_to else run_namespace.permissions(context.rest)),
+        *common_permissions(
+            context.applications, has_clients=bool(context.internal_routes), confined_to=context.cluster.confined_to
+        ),
+        *(NODE_POD_PERMISSIONS if context.cluster.uses_node_pods and fault.requirements.capabilities else ()),
+        *fault_permissions(fault.requirements.permissions, context.applications),
+    ]
+
+
+def common_permissions(
+    applications: Sequence[Application], *, has_clients: bool = True, confined_to: str = ""
+) -> list[Permission]:
+    """Return the permissions that an experiment needs regardless of its fault."""
+    needed = list(BASE_PERMISSIONS)
+    for app in applications:
+        per_application = (*APPLICATION_PERMISSIONS, *(CLIENT_PERMISSIONS if has_clients else ()))
+        needed += [*app.permissions, *(permission.within(app.namespace) for permission in per_application)]
+    if confined_to:  # what is otherwise in Evenkeel's namespace moves there, and the rest of the cluster is not read
+        kept = (run_namespace.NAMESPACE, confined_to)
+        needed = [replace(permission, namespace=confined_to) for permission in needed if permission.namespace in kept]
+    return list(dict.fromkeys(needed))
+
+
+def not_permitted(settings: Settings, profile: Profile, cluster: Cluster) -> list[preflight.Refusal]:
+    """Return the refusals that apply if the user has not permitted disruption of exactly this cluster."""
+    if cluster.context and len(kubeconfig.servers(cluster.kubeconfig, cluster.context)) > 1:
+        observed = f"is ambiguous, because the files {cluster.kubeconfig} give it different servers"
+        return [preflight.Refusal(f"context {cluster.context}", observed, "name one file with --kubeconfig")]
+    named = settings.context_named_by_user or profile.may_disrupt(cluster.context or cluster.name)
+    return preflight.require_confirmation(cluster.disposable, cluster.provider, cluster.context, named)
+
+
+def _missing_application(rest: Rest, app: Application) -> list[preflight.Refusal]:
+    """Return a refusal if `app` does not exist. Every fault is measured by its effect on an application."""
+    if exists(rest, app):
+        return []
+    advice = f"name the application to probe with --app: {NAME_FORMATS}"
+    return [preflight.Refusal(str(app), "does not exist", advice)]
+
+
+def start_watchdog(run: ExperimentRun) -> None:
+    """Start the watchdog, which rolls back all changes if this process can't, and acquire the run's Lease.
+
+    Raises:
+        NotStartedError: That failed, another run is in progress, or the cluster is not healthy.
+    """
+    cluster = run.context.cluster
+    rest = run.context.rest
+    try:
+        run.session = safety_session.for_cluster(cluster)
+        run.session.guard.begin()
+        journal = run.session.journal
+        run.session.acquire_lease(rest)
+        if not cluster.confined_to:
+            writes = rollback(run_namespace.remove_writes, "remove what the prober wrote", cluster, {"run": run.id})
+            journal.record("", writes)
+        if run.fault.requirements.capabilities:
+            cluster.connect_nodes([])  # fails before the injection if a policy rejects privileged pods
+    except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:
+        teardown.clean_up(run)
+        raise NotStartedError(str(error)) from error
+    if problems := run.context.health_problems():
+        raise NotStartedError(
+            f"the cluster is not healthy: {'; '.join(problems)}; repair it before running experiments"
+        )

@@ -1,0 +1,1 @@
+"""A Chaos Toolkit file as a fault."""

@@ -1,0 +1,223 @@
+"""Finds everything that a user's Chaos Toolkit file runs, without running or importing any of the user's code.
+
+Source: chaostoolkit-lib 1.44 calls the providers of the configuration's probes, of the hypothesis and its tolerances,
+of the method, of the rollbacks and of the controls.
+"""
+
+from __future__ import annotations
+
+import importlib.util
+import inspect
+import os
+import re
+import shlex
+from collections.abc import Iterable, Iterator, Mapping, Set
+from copy import deepcopy
+from string import Template
+from typing import Any, Literal
+
+import msgspec
+
+from evenkeel.chaos.faults.experiment import TOOLKIT
+from evenkeel.chaos.faults.files import commands as custom_commands
+from evenkeel.chaos.faults.files.commands import ALL_NAMESPACES, CLUSTER_OPTIONS, NAMESPACE
+
+Document = Mapping[str, Any]
+"""An experiment file, or a part of one."""
+Section = Literal["configuration", "hypothesis", "method", "rollbacks", "controls"]
+
+_NAMESPACE_ARGUMENTS = ("ns", "namespace", "pod_namespace", "namespaces_selectors", "target_namespaces_selectors")
+
+
+class Activity(msgspec.Struct, frozen=True, kw_only=True):
+    """One call that a file makes. Unless its provider shows otherwise, it may change anything."""
+
+    name: str
+    section: Section = "method"
+    read_only: bool = False
+    function: str = ""  # set only for a function of chaostoolkit-kubernetes
+    arguments: Document = {}  # of `function`, with its defaults and the variables that are known before the run
+    namespaces: frozenset[str] = frozenset()  # those that it is known to change
+    connection: tuple[tuple[str, str], ...] = ()  # its own choice of a cluster, such as ("KUBERNETES_CONTEXT", "prod")
+
+
+def validate(document: Document) -> None:
+    """Validate a file as Chaos Toolkit does, except that the user's modules are not imported, which would run them.
+
+    A malformed file can raise any exception.
+    """
+    from chaoslib.experiment import ensure_experiment_is_valid
+
+    inert = deepcopy(document)
+    for part in _mappings(inert):
+        module = part.get("module")
+        if part.get("type") == "python" and module and module != TOOLKIT and not _is_chaosk8s(module):
+            if "func" in part and importlib.util.find_spec(module.partition(".")[0]) is None:
+                raise ValueError(f"Python module {module} was not found; install it, or add it to PYTHONPATH")
+            part.update(type="http", url="unused")
+    ensure_experiment_is_valid(inert)
+
+
+def activities(document: Document) -> Iterator[Activity]:
+    """Yield each call of a valid file, as often as Chaos Toolkit makes it. A malformed file can raise any exception."""
+    from chaoslib.configuration import load_configuration
+    from chaoslib.control import get_controls
+
+    variables: dict[str, Any] = {}
+    configuration = load_configuration(document.get("configuration", {}))
+    declared = set(configuration)
+    for part in _mappings(document.get("secrets")):
+        declared |= {part["key"]} if part.get("type") == "env" else set(part)
+
+    def found(section: Section, step: Document) -> Activity:
+        return msgspec.structs.replace(_activity(step, variables, declared), section=section)
+
+    for name, value in configuration.items():
+        if is_probe(value):  # it sees only the variables above it
+            yield found("configuration", {"name": name, **value})
+        else:
+            variables[name] = value
+    for probe in _hypothesis(document) * 2:  # before and after the method
+        yield found("hypothesis", dereference(document, probe))
+        if is_probe(probe["tolerance"]):
+            yield found("hypothesis", {**probe["tolerance"], "name": dereference(document, probe).get("name")})
+    yield from (found("method", dereference(document, step)) for step in document["method"])
+    yield from (found("rollbacks", dereference(document, step)) for step in document.get("rollbacks", []))
+    for control in get_controls(document):  # Chaos Toolkit calls the hooks of its module, whatever else it names
+        yield found("controls", {**control, "provider": {**control["provider"], "type": "python", "func": ""}})
+
+
+def connection(document: Document) -> list[tuple[str, str]]:
+    """Return the file's secrets and variables that select a cluster, as names and values. The values are secret."""
+    return list(_cluster_settings(list(_configuration_and_secrets(document))))
+
+
+def reveal(document: Document, text: str) -> str:
+    """Return `text` with the file's secrets filled in. Compare the result, and never show it."""
+    from chaoslib import substitute
+
+    return str(substitute(text, *_configuration_and_secrets(document))) if variable_names(text) else text
+
+
+def _configuration_and_secrets(document: Document) -> tuple[dict[str, Any], dict[str, Any]]:
+    from chaoslib.configuration import load_configuration
+    from chaoslib.secret import load_secrets
+
+    configuration = load_configuration(document.get("configuration", {}))
+    return configuration, load_secrets(document.get("secrets", {}), configuration)
+
+
+def is_namespace_name(text: str) -> bool:
+    """Return whether a Kubernetes namespace can have this name, which must be an RFC 1123 label."""
+    return bool(re.fullmatch(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?", text))
+
+
+def dereference(document: Document, step: Document) -> dict[str, Any]:
+    """Return a copy of the activity that Chaos Toolkit runs for `step`. Raises `ValueError` for an unknown `ref`."""
+    if reference := step.get("ref"):
+        named = {each.get("name"): each for each in (*document["method"], *_hypothesis(document))}
+        if reference not in named:
+            raise ValueError(f"ref {reference!r} names no activity of the method or the hypothesis")
+        step = named[reference]
+    return {key: deepcopy(value) for key, value in step.items() if key != "ref"}
+
+
+def is_probe(value: object) -> bool:
+    """Return whether a tolerance or a value of the configuration is a probe."""
+    return isinstance(value, dict) and value.get("type") == "probe"
+
+
+def variable_names(value: object) -> list[str]:
+    """Return the names of the variables, written as `$name` or `${name}`, anywhere in `value`."""
+    return Template(str(value)).get_identifiers()
+
+
+def _hypothesis(document: Document) -> list[Document]:
+    return list(document.get("steady-state-hypothesis", {}).get("probes", []))
+
+
+def _activity(step: Document, variables: Document, declared: Set[str]) -> Activity:
+    from chaoslib import substitute
+
+    name = str(step.get("name"))
+    provider = step["provider"]
+    arguments = substitute(provider.get("arguments"), variables, {}) or {}
+    if provider["type"] == "python":
+        return _python(name, provider.get("module", ""), provider["func"], arguments, declared)
+    if provider["type"] == "process":
+        return _process(name, provider["path"], arguments, declared)
+    if step.get("type") == "probe" and provider.get("method", "GET").upper() in ("GET", "HEAD"):
+        return Activity(name=name, read_only=True)
+    url = substitute(provider["url"], variables, {})
+    return Activity(name=name, namespaces=frozenset(custom_commands.namespaces_in_paths(url)))
+
+
+def _python(name: str, module: str, function_name: str, arguments: Document, declared: Set[str]) -> Activity:
+    if module == TOOLKIT:  # it would take its cluster from the environment
+        raise ValueError(f"{name} uses {TOOLKIT}, which is only for a file whose method is one built-in fault")
+    settings = tuple(_cluster_settings(arguments))
+    function = getattr(importlib.import_module(module), function_name, None) if _is_chaosk8s(module) else None
+    # A module also exposes what it imports, so only the place of the definition says what a function is.
+    if function is None or not _is_chaosk8s(function.__module__):
+        return Activity(name=name, namespaces=_plausible(_namespaces(arguments), declared), connection=settings)
+    if function.__module__.endswith(".probes"):
+        return Activity(name=name, read_only=True, connection=settings)
+    parameters = inspect.signature(function).parameters.values()
+    arguments = {each.name: each.default for each in parameters if each.default is not each.empty} | dict(arguments)
+    is_about_namespace = function.__module__ == "chaosk8s.namespace.actions"
+    return Activity(
+        name=name,
+        function=function.__name__,
+        arguments=arguments,
+        namespaces=_namespaces({"ns": arguments["name"]} if is_about_namespace else arguments),
+        connection=settings,
+    )
+
+
+def _namespaces(arguments: Document) -> frozenset[str]:
+    values = [arguments[key] for key in _NAMESPACE_ARGUMENTS if arguments.get(key) is not None]
+    lists = [value if isinstance(value, list) else str(value).split(",") for value in values]
+    return frozenset(str(name).strip() for names in lists for name in names)
+
+
+def _plausible(namespaces: Iterable[str], declared: Set[str]) -> frozenset[str]:
+    """Keep the values that can mean a Kubernetes namespace, also once the file's `declared` variables are known."""
+    return frozenset(
+        name
+        for name in namespaces
+        if name == ALL_NAMESPACES or is_namespace_name(name) or not declared.isdisjoint(variable_names(name))
+    )
+
+
+def _process(name: str, path: str, arguments: Any, declared: Set[str]) -> Activity:
+    """A program always needs consent. Its command line can only add a refusal."""
+    if isinstance(arguments, dict):
+        arguments = [word for pair in arguments.items() for word in pair]
+    if isinstance(arguments, list):
+        arguments = shlex.join(str(word) for word in arguments if word not in (None, ""))
+    # The declared variables are replaced by Chaos Toolkit or are secret, and the run sets those of the cluster.
+    environment = {key: os.environ[key] for key in os.environ.keys() - {*declared, *CLUSTER_OPTIONS}}
+    settings = list(custom_commands.settings(f"{path} {arguments}", environment))
+    return Activity(
+        name=name,
+        namespaces=_plausible((value for key, value in settings if key == NAMESPACE), declared),
+        connection=tuple((key, value) for key, value in settings if key != NAMESPACE),
+    )
+
+
+def _cluster_settings(value: object) -> Iterator[tuple[str, str]]:
+    for part in _mappings(value):
+        yield from ((key, str(part[key])) for key in CLUSTER_OPTIONS if part.get(key))
+
+
+def _mappings(value: object) -> Iterator[dict[str, Any]]:
+    if isinstance(value, dict):
+        yield value
+        value = list(value.values())
+    if isinstance(value, list):
+        for item in value:
+            yield from _mappings(item)
+
+
+def _is_chaosk8s(module: str) -> bool:
+    return module.startswith("chaosk8s.")

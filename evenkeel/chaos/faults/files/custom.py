@@ -1,0 +1,229 @@
+"""Runs a user's own Chaos Toolkit experiment as a fault, with the same preflight, watchdog, prober and report.
+
+Every activity passes the same checks, wherever it is in the file. Evenkeel knows what some actions of
+chaostoolkit-kubernetes change, and reverts that even if the file's own rollbacks fail. Other activities need consent.
+The proof of the fault is a change to something that the method can hit, read before the file's rollbacks run.
+"""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.inputs import bounded_yaml
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.experiment import Experiment, calls_builtin_fault, from_document, user_sections
+from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.files import activities as custom_activities
+from evenkeel.chaos.faults.files import evidence as custom_evidence
+from evenkeel.chaos.faults.files import execution as custom_execution
+from evenkeel.chaos.faults.files.footprint import CORDON_ACTIONS, SCALE_ACTIONS, footprints, is_bounded, selected_nodes
+from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.faults.nodes.eviction import cordon
+from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.result import Check, checked
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.chaos.safety.state import state_directory
+from evenkeel.kube import kubeconfig
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.workload import Deployment
+from evenkeel.kube.rest import Rest, RestError, resource_path
+
+FAULT_ID = "custom"
+PROOF_TIMEOUT_S = 3.0
+"""How long a file's rollbacks wait for controllers to act on the method. It is short, because it prolongs the fault."""
+
+
+class NotAnExperimentError(ValueError):
+    """The file is not a valid Chaos Toolkit experiment; the text says what is wrong."""
+
+
+class ScaledWorkload(msgspec.Struct, frozen=True):
+    """A workload as it was before the experiment scales it."""
+
+    kind: str  # "deployments", "statefulsets"
+    namespace: str
+    name: str
+    replicas: int = 0
+
+    @property
+    def path(self) -> str:
+        """The API path of the workload's scale subresource."""
+        return resource_path(f"apps/v1/{self.kind}", self.namespace, self.name, "scale")
+
+
+def read(path: Path) -> tuple[Experiment, Fault]:
+    """Read a Chaos Toolkit file, and return its experiment and fault: a built-in one if it names one, else `Custom`.
+
+    Raises:
+        NotAnExperimentError: The file is not a valid experiment, or has sections that would be ignored.
+        OSError: The file can't be read.
+    """
+    try:
+        document = bounded_yaml.load_file(path)
+        custom_activities.validate(document)
+        if not calls_builtin_fault(document):
+            experiment = Experiment(name=path.stem, title=str(document["title"]), fault=FAULT_ID, target="file")
+            return experiment, Custom(document, path)
+    except OSError:
+        raise
+    except Exception as error:  # Chaos Toolkit has no schema, and fails in any way on a malformed file
+        problem = f"{error} is missing" if isinstance(error, KeyError) else redact.message(str(error))
+        raise NotAnExperimentError(f"{path} is not a valid Chaos Toolkit experiment: {problem}") from error
+    if sections := user_sections(document):
+        raise NotAnExperimentError(
+            f"{path} runs a built-in fault and has its own {' and '.join(sections)}, which Evenkeel would not "
+            "evaluate; run the file with Chaos Toolkit's `chaos run`, or remove your changes"
+        )
+    try:
+        experiment = from_document(document, path)
+        return experiment, catalogue.fault(experiment.fault)
+    except (ValueError, KeyError) as error:
+        raise NotAnExperimentError(str(error.args[0])) from error
+
+
+class Custom(Fault):
+    """A user's experiment file as a fault. An instance runs once, and keeps what failed in that run."""
+
+    title = "run a Chaos Toolkit experiment"
+    targets = {"file": "what the file says"}
+
+    def __init__(self, document: Mapping[str, Any], path: Path) -> None:
+        self.id = FAULT_ID
+        self._document = document
+        self._path = path.absolute()
+        self._pending_path = state_directory() / f"{secrets.token_hex(8)}.rollbacks"
+        activities = list(custom_activities.activities(document))
+        self._changes = [activity for activity in activities if not activity.read_only]
+        self._namespaces = {namespace for activity in self._changes for namespace in activity.namespaces}
+        self._connection = custom_activities.connection(document)
+        self._connection += [setting for activity in activities for setting in activity.connection]
+        self._failures: list[str] | None = None  # None until Chaos Toolkit has finished
+        self._method = [activity for activity in self._changes if activity.section == "method"]
+        self._before: Evidence = {}
+        self._after: Evidence | None = None  # set if later readings could show the effect of the rollbacks
+        if document.get("rollbacks"):
+            self.timing = Timing(verify_timeout_s=PROOF_TIMEOUT_S)
+        self.disruption = Disruption(footprints=self._footprints, namespaces=lambda _: sorted(self._namespaces))
+        self.checks = (AfterRollback(self._check_failures),)
+        if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # those may hit anything
+            self.control_plane_targets = tuple(self.targets)
+
+    def irreversible_actions(self) -> list[str]:
+        """Return the names of the activities that only the experiment's own rollbacks can revert."""
+        return list(dict.fromkeys(each.name for each in self._changes if not is_bounded(each)))
+
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the experiment as its own victim. Raises `ClusterError` if it was written for another cluster."""
+        name, cluster, _ = kubeconfig.entries(context.cluster.kubeconfig, context.cluster.context)
+        own = {"KUBERNETES_CONTEXT": name, "KUBERNETES_HOST": cluster["server"]}
+        for setting, value in self._connection:
+            if value not in (own.get(setting), f"${setting}", f"${{{setting}}}"):
+                raise ClusterError(
+                    f"refused: {self._path.name} selects its own cluster, by {setting} or the equivalent option, "
+                    f"but this run is for context {name}; remove that setting from the file"
+                )
+        # A secret may name the application's namespace. Any other keeps its placeholder, which a refusal can show.
+        self._namespaces = {
+            context.app_namespace if custom_activities.reveal(self._document, each) == context.app_namespace else each
+            for each in self._namespaces
+        }
+        called = ", ".join(dict.fromkeys(each.function or each.name for each in self._changes))
+        return Victim(kind="Experiment", name=str(self._document["title"]), reason=called or "no actions")
+
+    def _footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
+        return footprints(context.rest, self._changes)
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback | None:
+        scaled: list[ScaledWorkload] = []
+        nodes: set[str] = set()
+        for activity in self._changes:
+            if kind := SCALE_ACTIONS.get(activity.function):
+                workload = ScaledWorkload(kind, str(activity.arguments["ns"]), str(activity.arguments.get("name")))
+                if custom_activities.variable_names([workload.namespace, workload.name]):
+                    continue
+                replicas = context.rest.get(workload.path, Deployment).spec.replicas  # a Scale has it in the same place
+                scaled.append(msgspec.structs.replace(workload, replicas=replicas or 0))
+            elif activity.function in CORDON_ACTIONS:
+                selected = selected_nodes(context.rest, activity.arguments if is_bounded(activity) else {})
+                nodes |= {node.name for node in selected if not node.spec.unschedulable}
+        before = {"scaled": msgspec.to_builtins(scaled), "nodes": sorted(nodes)}
+        steps = ["uncordon the nodes and scale the workloads back"] if scaled or nodes else []
+        own = [f"end the programs of {self._path.name}"] if self.irreversible_actions() else []
+        own += [f"run the rollbacks of {self._path.name}"] if self._document.get("rollbacks") else []
+        if own:
+            text = ", then ".join([*own, *steps])
+            return rollback(roll_back_file, text, context.cluster, {"pending": str(self._pending_path), **before})
+        return rollback(restore, steps[0], context.cluster, before) if steps else None
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        """Return the state of what the method can hit; after the file's rollbacks, as it was just before them."""
+        if self._after is not None:
+            return self._after
+        evidence = custom_evidence.read(context, self._method, self._before)
+        if self._failures is None:
+            self._before = evidence
+        return evidence
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether something that the method can hit is gone or has changed."""
+        return custom_evidence.shows_change(before, after)
+
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        """Run the whole experiment with its rollbacks. Raises `Interrupted` if a signal ended it."""
+        if self._document.get("rollbacks"):
+            self._after = self._before  # no proof, unless it is read in time
+        self._failures = custom_execution.run(
+            self._document, self._path, context.cluster, self._pending_path, lambda: self._await_proof(context)
+        )
+
+    def _await_proof(self, context: ExperimentContext) -> None:
+        for _ in attempts(PROOF_TIMEOUT_S, every_s=0.2):
+            with suppress(ClusterError):  # any request can fail in a disrupted cluster
+                self._after = custom_evidence.read(context, self._method, self._before)
+                if custom_evidence.shows_change(self._before, self._after):
+                    return
+
+    def _check_failures(self, context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+        """Check that the experiment's steady-state hypothesis held, and that its method and rollbacks succeeded."""
+        if self._failures is None:
+            return [checked("chaos-toolkit", None, "the experiment did not run to its end")]
+        return [checked("chaos-toolkit", not self._failures, "; ".join(self._failures) or "ended as completed")]
+
+
+@rollback_action("run-chaos-toolkit-rollbacks")
+def roll_back_file(cluster: Cluster, pending: str, scaled: Sequence[Mapping[str, Any]], nodes: Sequence[str]) -> None:
+    """End a file's programs, run its rollbacks that have not succeeded yet, and then `restore`, even if they fail."""
+    try:
+        custom_execution.finish_rollbacks(cluster, Path(pending))
+    finally:
+        restore(cluster, scaled, nodes)
+
+
+@rollback_action("restore-replicas-and-schedulability")
+def restore(cluster: Cluster, scaled: Sequence[Mapping[str, Any]], nodes: Sequence[str]) -> None:
+    """Restore the replica counts, and uncordon `nodes`. Deleted workloads are skipped."""
+    rest = Rest.for_cluster(cluster)
+    if nodes:
+        for node in rest.items("/api/v1/nodes", Node):
+            if node.spec.unschedulable and node.name in nodes:
+                cordon(rest, node.name, unschedulable=False)
+    for workload in msgspec.convert(scaled, list[ScaledWorkload]):
+        try:
+            rest.merge(workload.path, {"spec": {"replicas": workload.replicas}})
+        except RestError as error:
+            if error.status != 404:
+                raise

@@ -1,0 +1,72 @@
+"""Reads the evidence for a user's Chaos Toolkit file: the state of what its method can hit, and of nothing else."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.faults.fault import Evidence
+from evenkeel.chaos.faults.files import footprint as custom_footprint
+from evenkeel.chaos.faults.files.activities import Activity, is_namespace_name
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import resource_path
+
+
+def read(context: ExperimentContext, method: Iterable[Activity], before: Evidence) -> Evidence:
+    """Return the state of the pods, workloads and nodes that `method` can hit. Raises `RestError`.
+
+    `before` is the reading from before the fault, or empty for that reading itself.
+    """
+    evidence: dict[str, str] = {}
+    for activity in method:
+        if custom_footprint.is_bounded(activity):
+            evidence |= _bounded(context, activity)
+        else:
+            evidence |= _unbounded(context, activity, before)
+    return evidence
+
+
+def shows_change(before: Evidence, after: Evidence) -> bool:
+    """Return whether something that existed before is gone or has changed. What has only appeared proves nothing."""
+    return any(after.get(key) != value for key, value in before.items())
+
+
+def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:
+    arguments = activity.arguments
+    if activity.function == "uncordon_node":
+        return {}
+    if activity.function == "cordon_node":
+        return _cordoned(custom_footprint.selected_nodes(context.rest, arguments))
+    footprint = custom_footprint.footprint(context.rest, activity)
+    if activity.function == "drain_nodes":  # its cordon proves nothing, because it skips pods with local storage
+        return _uids(pod for pod in _pods(context, context.app_namespace) if pod.spec.node_name in footprint.nodes)
+    pods = [pod for pod in _pods(context, footprint.namespace) if pod.metadata.uid in footprint.uids]
+    if activity.function == "terminate_pods":
+        return _uids(pods) if footprint.max_pods > 0 else {}
+    names = sorted(f"{pod.name} {pod.metadata.uid[:8]}" for pod in pods)
+    return {f"pods of {footprint.namespace}/{arguments['name']}": ", ".join(names) or "none"}
+
+
+def _unbounded(context: ExperimentContext, activity: Activity, before: Evidence) -> dict[str, str]:
+    evidence = _cordoned(context.nodes())
+    for namespace in sorted({context.app_namespace, *filter(is_namespace_name, activity.namespaces)}):
+        for pod in _pods(context, namespace):
+            key = f"pod {namespace}/{pod.name}"
+            # Pods of Jobs end by themselves, and so do containers that were already crashing.
+            if key in before or (pod.ready and not (pod.controller and pod.controller.kind == "Job")):
+                evidence[key] = f"uid {pod.metadata.uid}, {pod.restarts} restarts"
+    return evidence
+
+
+def _pods(context: ExperimentContext, namespace: str) -> list[Pod]:
+    pods = context.rest.items(resource_path("pods", namespace), Pod)
+    return [pod for pod in pods if not (pod.metadata.deletion_timestamp or pod.finished)]
+
+
+def _uids(pods: Iterable[Pod]) -> dict[str, str]:
+    return {f"uid of pod {pod.namespace}/{pod.name}": pod.metadata.uid for pod in pods}
+
+
+def _cordoned(nodes: Iterable[Node]) -> dict[str, str]:
+    return {f"node {node.name}": "cordoned" if node.spec.unschedulable else "schedulable" for node in nodes}

@@ -1,0 +1,120 @@
+"""Determines which pods the actions of a user's Chaos Toolkit experiment can hit."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from evenkeel.chaos.faults.files.activities import Activity, variable_names
+from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.workload import Deployment
+from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.selectors import matches
+from evenkeel.kube.snapshot.views.rollout import deployment_bounds
+
+SCALE_ACTIONS = {
+    "scale_deployment": "deployments",
+    "scale_statefulset": "statefulsets",
+    "scale_microservice": "deployments",
+}
+CORDON_ACTIONS = frozenset({"cordon_node", "drain_nodes"})
+SELF_HEALING_ACTIONS = frozenset({"terminate_pods", "rollout_deployment", "uncordon_node"})
+"""The actions of chaostoolkit-kubernetes that need no rollback, because controllers replace the pods."""
+
+Arguments = Mapping[str, Any]
+
+
+def is_bounded(activity: Activity) -> bool:
+    """Return whether Evenkeel knows the action, and all its arguments before the run."""
+    known = CORDON_ACTIONS | SCALE_ACTIONS.keys() | SELF_HEALING_ACTIONS
+    return activity.function in known and not variable_names(activity.arguments)
+
+
+def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
+    """Return the combined footprint of activities that change something.
+
+    They count as simultaneous, because Chaos Toolkit does not wait for a recovery between them.
+
+    Raises:
+        ClusterError: The effect of an activity is not known, or the cluster could not be read.
+    """
+    parts = []
+    cordoned: set[str] = set()
+    for activity in activities:
+        if (part := footprint(rest, activity)).max_pods > 0:
+            parts.append(part)
+        if activity.function == "cordon_node":
+            cordoned.update(node.name for node in selected_nodes(rest, activity.arguments))
+    namespaces = {part.namespace for part in parts}
+    combined = Footprint(
+        nodes={node for part in parts for node in part.nodes},
+        uids={uid for part in parts for uid in part.uids},
+        namespace=namespaces.pop() if len(namespaces) == 1 else "",
+        max_pods=sum(part.max_pods for part in parts),
+        max_nodes=sum(min(part.max_nodes, len(part.nodes)) for part in parts),
+    )
+    if cordoned:
+        nodes = rest.items("/api/v1/nodes", Node)
+        workers = [node for node in nodes if not node.control_plane] or nodes
+        if combined.covers_nodes({node.name for node in workers} - cordoned):
+            raise ClusterError("the file cordons every worker node, so no pod of the cluster could be replaced")
+    return [combined] if parts else []
+
+
+def footprint(rest: Rest, activity: Activity) -> Footprint:
+    """Return the footprint of one activity. Raises `ClusterError` like `footprints`."""
+    try:
+        return _footprint(rest, activity.function, activity.arguments)
+    except (KeyError, TypeError, ValueError, OverflowError, re.error) as error:
+        raise ClusterError(f"can't tell which pods {activity.name!r} affects: {error}") from error
+
+
+def selected_nodes(rest: Rest, arguments: Arguments) -> list[Node]:
+    """Return the nodes that a cordon or a drain can pick. Raises `RestError` if they can't be listed."""
+    nodes = rest.items("/api/v1/nodes", Node, {"labelSelector": arguments.get("label_selector") or ""})
+    return [node for node in nodes if arguments.get("name") in (None, "", node.name)]
+
+
+def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
+    if names := variable_names(arguments):
+        raise ValueError(f"the value of {', '.join(names)} is known only when it runs")
+    if action in ("cordon_node", "uncordon_node"):
+        return Footprint(max_pods=0)
+    if action == "terminate_pods":
+        return _terminated(rest, arguments)
+    if action == "drain_nodes":
+        count = math.inf if arguments["count"] is None else max(int(arguments["count"]), 0)
+        return Footprint(nodes=[node.name for node in selected_nodes(rest, arguments)], max_nodes=count)
+    if action in SCALE_ACTIONS or action == "rollout_deployment":
+        return _resized(rest, action, arguments)
+    raise ValueError("Evenkeel does not know what it does")
+
+
+def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
+    namespace = str(arguments["ns"])
+    pods = rest.items(resource_path("pods", namespace), Pod, {"labelSelector": arguments.get("label_selector") or ""})
+    uids = {pod.metadata.uid for pod in pods if re.search(arguments.get("name_pattern") or "", pod.name)}
+    count = float(arguments["qty"])
+    if arguments.get("all"):
+        count = len(uids)
+    elif arguments.get("mode") == "percentage":
+        count = math.ceil(count * len(uids) / 100)
+    return Footprint(uids=uids, namespace=namespace, max_pods=count)
+
+
+def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
+    namespace = str(arguments["ns"])
+    path = resource_path(f"apps/v1/{SCALE_ACTIONS.get(action, 'deployments')}", namespace, str(arguments["name"]))
+    workload = rest.get(path, Deployment)  # a StatefulSet has its selector in the same place
+    pods = rest.items(resource_path("pods", namespace), Pod)
+    uids = {pod.metadata.uid for pod in pods if matches(workload.spec.selector, pod.labels)}
+    if action in SCALE_ACTIONS:
+        count = len(uids) - int(arguments["replicas"])
+    else:
+        count = deployment_bounds(workload, len(uids)).unavailable
+    return Footprint(uids=uids, namespace=namespace, max_pods=count)

@@ -1,0 +1,133 @@
+"""The times and probe samples of a finished injection, and the checks that faults run on them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from itertools import pairwise
+
+import msgspec
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.prober.outage import RESOLUTION_S, SUCCESS_THRESHOLD
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, NEVER
+from evenkeel.chaos.result import Check, checked
+
+MAX_HANGING_REQUEST_FRACTION = 0.05  # of the requests that fail
+
+
+class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
+    """The probe results and timestamps of one fault, in monotonic seconds. An event that did not happen is `NEVER`."""
+
+    fault: str  # the fault's id
+    profile: Profile
+    samples: Mapping[str, Sequence[Sample]]
+    injected: float  # when the injection began
+    injection_finished: float = NEVER  # when the injection finished
+    proven: float = NEVER
+    rollback_started: float = NEVER  # also set for a fault that needs no rollback
+    rollback_finished: float = NEVER
+
+    def during(self, target: str) -> list[Sample]:
+        """Return the evaluable samples of `target` sent after the fault was proven and finished before the rollback."""
+        return self.sent(target, self.proven, self.rollback_started)
+
+    def sent(self, target: str, begin: float, end: float) -> list[Sample]:
+        """Return the evaluable samples of `target` that started at or after `begin` and finished by `end`."""
+        return [
+            sample for sample in self._evaluable_samples(target) if sample.started >= begin and sample.finished <= end
+        ]
+
+    def recovery_time(self, target: str) -> float | None:
+        """Return the seconds from the start of the rollback until `target` responded steadily, or None if never."""
+        successes: list[Sample] = []
+        for sample in self._evaluable_samples(target):
+            if sample.scheduled >= self.rollback_started:
+                successes = [*successes, sample] if sample.ok else []
+                if len(successes) == SUCCESS_THRESHOLD:
+                    return successes[0].scheduled - self.rollback_started
+        return None
+
+    def limit(self, name: str) -> float:
+        """Return the policy's time limit `name` for this fault, in seconds."""
+        return self.profile.budget(self.fault, name)
+
+    def check_recovery(self, target: str) -> Check:
+        """Check that a target that the fault had stopped responded again within the policy's limit `return`.
+
+        The check is unknown if the target was not probed when the limit expired.
+        """
+        seconds = self.recovery_time(target)
+        limit_s = self.limit("return")
+        name = f"{target}-return"
+        probe_times = [sample.scheduled - self.rollback_started for sample in self._evaluable_samples(target)]
+        if not probe_times:
+            return checked(name, None, f"{target} was not probed")
+        if seconds is None:
+            message = f"{target} did not respond again"
+            if probe_times[-1] > limit_s:
+                return checked(name, False, message)
+            message += f", but it was not probed later than {probe_times[-1]:.1f} s after the rollback began"
+            message += f", limit {limit_s:g} s"
+            return checked(name, None, message)
+        message = f"{target} responds again {seconds:.2f} s after the rollback began, limit {limit_s:g} s"
+        unprobed = seconds - max((at for at in probe_times if at < seconds), default=0.0)
+        if seconds - unprobed <= limit_s < seconds and unprobed > RESOLUTION_S:
+            return checked(name, None, f"{message}; it was not probed in the {unprobed:.1f} s before that")
+        check = checked(name, seconds <= limit_s, message)
+        return msgspec.structs.replace(check, seconds=round(seconds, 3), budget_s=limit_s)
+
+    def check_rejected(self, target: str, *, propagation_s: float = 0.0) -> Check:
+        """Check that every request to `target` was rejected while the fault was in place.
+
+        Requests in the first `propagation_s` seconds after the proof are ignored: some servers may not be affected yet.
+        """
+        begin = self.proven + propagation_s
+        during = self.sent(target, begin, self.rollback_started)
+        name = f"{target}-refused"
+        if not during:
+            return checked(name, None, f"{target} was not probed while the fault lasted")
+        accepted = [sample.seq for sample in during if sample.ok]
+        if accepted:
+            message = f"{len(accepted)} of {len(during)} requests were acknowledged; the fault must prevent all"
+            return checked(name, False, f"{message} (keys {join_truncated(list(map(str, accepted)))})")
+        ends = [
+            begin,
+            *sorted(sample.finished for sample in during),
+            *([] if self.rollback_started == NEVER else [self.rollback_started]),
+        ]
+        longest_gap = max(later - earlier for earlier, later in pairwise(ends))
+        if longest_gap > MAX_POLL_GAP_S:
+            message = (
+                f"all {len(during)} were refused, but {target} was not probed for {longest_gap:.1f} s of the fault"
+            )
+            return checked(name, None, message)
+        return checked(name, True, f"all {len(during)} requests were refused while the fault lasted")
+
+    def check_fast_failure(self, targets: Sequence[str]) -> Check:
+        """Check that failed requests get an error instead of a timeout.
+
+        The check starts at the policy's limit `refusal`, in seconds after the injection. A small share may still time
+        out: on a busy machine, one in a hundred did.
+        """
+        limit_s = self.limit("refusal")
+        failed = [sample for target in targets for sample in self._evaluable_samples(target) if not sample.ok]
+        failed = [
+            sample
+            for sample in failed
+            if self.injected <= sample.scheduled and sample.finished <= self.rollback_started
+        ]
+        late = [sample for sample in failed if sample.finished - self.injected > limit_s]
+        hung = sum(sample.outcome is Outcome.TIMEOUT for sample in late)
+        if not failed:
+            return checked("clean-refusal", None, "no request failed")
+        message = f"{hung} of {len(late)} requests that failed later than {limit_s:g} s after the fault got no response"
+        return checked(
+            "clean-refusal",
+            hung <= MAX_HANGING_REQUEST_FRACTION * len(late),
+            f"{message}; up to {MAX_HANGING_REQUEST_FRACTION:.0%} may",
+        )
+
+    def _evaluable_samples(self, target: str) -> list[Sample]:
+        return [sample for sample in self.samples.get(target, ()) if sample.outcome.conclusive]

@@ -1,0 +1,206 @@
+"""Polls the cluster's API several times a second, to record which component detects a fault and which reacts.
+
+Large lists are polled less often: lists of nodes and of static pods are a hundred times as large as those of Leases,
+and reading them takes CPU time from the recovery that is measured.
+
+Each kind of object has its own thread, so that one hanging request does not delay the others. `Observer.poll_history`
+records when each kind was read: a step that was not observed during a gap may still have happened.
+"""
+
+from __future__ import annotations
+
+import logging
+import threading
+import time
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any
+
+import msgspec
+
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.leases import Election, ElectionPoller
+from evenkeel.chaos.history.poll_history import NEVER, PollHistory
+from evenkeel.kube.cached import CachedList
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.networking import EndpointSlice
+from evenkeel.kube.objects.pod import LabelSelector, Pod
+from evenkeel.kube.rest import POLL_TIMEOUT_S, resource_path
+from evenkeel.kube.snapshot.views.indexes import SERVICE_NAME_LABEL
+
+logger = logging.getLogger("evenkeel.observer")
+
+LEASES = "leases"
+NODES = "nodes"
+ENDPOINTS = "endpoints"
+PODS = "pods"
+STATIC_PODS = "static-pods"
+"""The names of the default pollers, as `Observer.poll_history` takes them."""
+LIGHT_POLL_S = 2.0
+
+
+class Change(msgspec.Struct, frozen=True, kw_only=True):
+    """A timestamped state transition of a watched object."""
+
+    at: float  # the poll that first showed it, on the monotonic clock
+    subject: str  # "node/master-1", "lease/kube-scheduler", "endpoints/web", "pods/web", "static/POD"
+    old: Any
+    new: Any
+
+
+class AppPod(msgspec.Struct, frozen=True):
+    """The state of an application pod at one poll."""
+
+    uid: str
+    name: str
+    node: str
+    ready: bool
+    restarts: int = 0
+
+
+class StaticPod(msgspec.Struct, frozen=True):
+    """The state of a control-plane pod at one poll."""
+
+    restarts: int
+    ready: bool
+
+
+PollFunction = Callable[[], Mapping[str, Any]]
+
+
+class Poller(msgspec.Struct, frozen=True):
+    """A named function that the observer calls every `every_s` seconds.
+
+    `poll` returns the current state of each subject, and raises `RestError` if it can't read them.
+    """
+
+    name: str
+    poll: PollFunction
+    every_s: float = 0.25
+
+
+class Observer:
+    """Polls the cluster in background threads from `start` to `stop`. Its results may be read at any time."""
+
+    def __init__(self, context: ExperimentContext) -> None:
+        self._context = context
+        self._elections = ElectionPoller(context.rest)
+        self._stop = threading.Event()
+        self._stopped = NEVER
+        self._threads: list[threading.Thread] = []
+        self._changes: list[Change] = []
+        self._histories: dict[str, PollHistory] = {}
+        self.elections: list[Election] = []
+
+    @property
+    def changes(self) -> list[Change]:
+        """The state transitions observed so far, oldest first."""
+        return sorted(self._changes, key=lambda change: change.at)
+
+    @property
+    def kinds(self) -> list[str]:
+        """The names of the pollers, one for each kind of object."""
+        return list(self._histories)
+
+    @property
+    def until(self) -> float:
+        """The monotonic time at which polling stopped, or the current time while it continues."""
+        return min(time.monotonic(), self._stopped)
+
+    def poll_history(self, kind: str) -> PollHistory:
+        """Return the polls of one of `kinds` so far. The history of any other kind is empty."""
+        return self._histories.get(kind, PollHistory(kind=kind))
+
+    def start(self, selector: LabelSelector | None, also: Sequence[Poller] = (), *, light: bool = False) -> None:
+        """Start the default pollers and those in `also`. `selector` selects the application's pods.
+
+        Set `light` to poll the Leases and pods of the control plane less often.
+        """
+        for poller in (*self._default_pollers(selector, light), *also):
+            self._histories[poller.name] = PollHistory(kind=poller.name, succeeded=[], failed=[])
+            thread = threading.Thread(
+                target=self._poll_loop, args=[poller], name=f"observer-{poller.name}", daemon=True
+            )
+            self._threads.append(thread)
+            thread.start()
+
+    def stop(self) -> None:
+        """Stop polling, and wait for the threads to finish."""
+        self._stopped = self.until
+        self._stop.set()
+        for thread in self._threads:
+            thread.join(POLL_TIMEOUT_S * 3)
+
+    def _poll_loop(self, poller: Poller) -> None:
+        history = self._histories[poller.name]
+        previous: dict[str, Any] = {}
+        while not self._stop.is_set():
+            started = time.monotonic()
+            try:
+                current = dict(poller.poll())
+            except ClusterError as error:  # expected while the fault affects the API
+                history.failed.append((time.monotonic(), str(error)))
+            except Exception as error:  # an unexpected response must not end the polling
+                logger.warning("reading %s failed", poller.name, exc_info=True)
+                history.failed.append((time.monotonic(), f"{type(error).__name__}: {error}"))
+            else:
+                now = time.monotonic()
+                self._changes += [
+                    Change(at=now, subject=subject, old=previous.get(subject), new=current.get(subject))
+                    for subject in {**previous, **current}
+                    if previous and previous.get(subject) != current.get(subject)
+                ]
+                previous = current
+                history.succeeded.append(now)
+            self._stop.wait(max(0.0, poller.every_s - (time.monotonic() - started)))
+
+    def _default_pollers(self, selector: LabelSelector | None, light: bool) -> list[Poller]:
+        """Return the pollers that every experiment uses."""
+        context = self._context
+        rest = self._context.rest
+        nodes = CachedList(rest, "/api/v1/nodes", Node)
+        slices = CachedList(
+            rest, resource_path("discovery.k8s.io/v1/endpointslices", context.app_namespace), EndpointSlice
+        )
+        static = CachedList(rest, resource_path("pods", "kube-system"), Pod, {"labelSelector": "tier=control-plane"})
+        pollers = [
+            Poller(LEASES, self._leases, LIGHT_POLL_S if light else 0.2),
+            Poller(NODES, lambda: {f"node/{n.name}": "Ready" if n.ready else "not Ready" for n in nodes.read()}, 0.5),
+            Poller(ENDPOINTS, lambda: _endpoints(slices.read()), 0.2),
+            Poller(PODS, lambda: {f"pods/{context.app_name}": pod_states(context.app_pods(selector))}),
+            Poller(STATIC_PODS, lambda: _static_pods(static.read()), LIGHT_POLL_S if light else 1.0),
+        ]
+        return [poller for poller in pollers if not context.cluster.confined_to or poller.name in (ENDPOINTS, PODS)]
+
+    def _leases(self) -> Mapping[str, Any]:
+        elections = self._elections.poll()
+        self.elections += elections
+        return {f"lease/{e.name}": (e.holder, e.transitions) for e in elections if not e.intermediate}
+
+
+def _endpoints(slices: Iterable[EndpointSlice]) -> Mapping[str, Any]:
+    ready: dict[str, set[str]] = defaultdict(set)
+    for endpoint_slice in slices:
+        ready[f"endpoints/{endpoint_slice.labels.get(SERVICE_NAME_LABEL, endpoint_slice.name)}"] |= endpoint_slice.ready
+    return {service: frozenset(names) for service, names in ready.items()}
+
+
+def _static_pods(pods: Iterable[Pod]) -> Mapping[str, Any]:
+    return {f"static/{pod.name}": StaticPod(pod.restarts, pod.ready) for pod in pods}
+
+
+def pod_states(pods: Iterable[Pod]) -> frozenset[AppPod]:
+    """Return the states of `pods` in a form that can be compared between polls."""
+    return frozenset(AppPod(p.metadata.uid, p.name, p.spec.node_name, p.ready, p.restarts) for p in pods)
+
+
+def pod_poller(context: ExperimentContext, namespace: str, selector: str) -> Poller:
+    """Return a poller for the pods that match a label selector. Its subject is `pods/SELECTOR`."""
+    pods = CachedList(context.rest, resource_path("pods", namespace), Pod, {"labelSelector": selector})
+    return Poller(pod_poller_name(selector), lambda: {f"pods/{selector}": pod_states(pods.read())})
+
+
+def pod_poller_name(selector: str) -> str:
+    """Return the name of the poller that `pod_poller` creates for `selector`."""
+    return f"pods-{selector}"

@@ -1,1 +1,0 @@
-"""Observes the cluster during a fault."""

@@ -1,1 +1,0 @@
-"""What `evenkeel.chaos.run` does, one module for each part of it."""

@@ -1,0 +1,184 @@
+"""Keeps a `History` up to date with one watch for the nodes, and one for the pods of each namespace."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections import deque
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+from functools import partial
+from math import inf
+from typing import Generic, TypeVar
+
+import msgspec
+
+from evenkeel.chaos.clients.prober.outage import MeasurementGap
+from evenkeel.chaos.prove.watch.history import MAX_RECORDS, History, Seen
+from evenkeel.kube.objects.base import Object, ObjectList
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import Rest, RestError, resource_path
+
+T = TypeVar("T", bound=Object)
+NODES_PATH = "/api/v1/nodes"
+WATCH_S = 30  # a watch whose connection has died silently is noticed after this long
+LIST_TIMEOUT_S = 30.0
+RETRY_S = 1.0
+POLL_S = 2.0  # between two lists, for an account that may not watch
+POLL_PAUSES = 5  # in a large cluster, the pause is this many times as long as a list takes
+SLOW_LIST_S = 5.0  # the client retries while an API server restarts, so that shows only as a slow request
+FORBIDDEN = 403
+
+
+class _Event(msgspec.Struct):
+    type: str
+    object: msgspec.Raw
+
+
+class _Version(msgspec.Struct, rename="camel"):
+    resource_version: str = ""
+
+
+class _Versioned(msgspec.Struct):
+    metadata: _Version
+
+
+@dataclass
+class _Collection(Generic[T]):
+    name: str
+    path: str
+    kind: type[T]
+    replace: Callable[[list[T], Seen], None]
+    update: Callable[[T, Seen], None]
+    remove: Callable[[T, Seen], None]
+    version: str = ""  # empty: it must be listed
+    known_at: float = field(default_factory=time.monotonic)  # when the history was last known to be current
+    listing_since: float = inf
+    fastest_list_s: float = inf
+    failure: str = ""
+
+    @property
+    def problem(self) -> str:
+        """Why the history may be out of date now; empty if it is not."""
+        return self.failure or ("slow response" if time.monotonic() - self.listing_since > SLOW_LIST_S else "")
+
+
+class Follower:
+    """Follows the cluster from threads. After an error it lists again, and records the time between as a gap.
+
+    The client renews expired credentials by itself. Hold `lock` to read `history` before `stop`.
+    """
+
+    def __init__(self, rest: Rest, history: History, namespaces: Iterable[str], *, nodes: bool) -> None:
+        self.history = history
+        self.lock = threading.Lock()
+        self._rest = rest
+        self._stopped = threading.Event()
+        self._gaps: deque[MeasurementGap] = deque(maxlen=MAX_RECORDS)
+        self._nodes = [
+            _Collection(
+                "nodes",
+                NODES_PATH,
+                Node,
+                history.set_nodes,
+                history.update_node,
+                lambda node, seen: history.remove_node(node.name, seen),
+            )
+        ][: int(nodes)]
+        self._pods = [
+            _Collection(
+                f"the pods of {namespace}",
+                resource_path("pods", namespace),
+                Pod,
+                partial(history.set_pods, namespace),
+                history.update_pod,
+                lambda pod, seen: history.remove_pod(pod.metadata.uid, seen),
+            )
+            for namespace in sorted(namespaces)
+        ]
+
+    def start(self) -> None:
+        """Read the current state, and follow it from then on. Raises `RestError` if it can't be read."""
+        for nodes in self._nodes:
+            self._start(nodes)
+        for pods in self._pods:
+            self._start(pods)
+
+    @property
+    def is_current(self) -> bool:
+        """Whether the latest request for each part of the cluster has succeeded."""
+        return not any(each.problem for each in self._nodes) and not any(each.problem for each in self._pods)
+
+    def stop(self) -> list[MeasurementGap]:
+        """Stop changing the history, and return the periods in which a part of the cluster could not be read."""
+        with self.lock:
+            self._stopped.set()
+            for nodes in self._nodes:
+                self._close_gap(nodes)
+            for pods in self._pods:
+                self._close_gap(pods)
+            return list(self._gaps)
+
+    def _start(self, collection: _Collection[T]) -> None:
+        self._list(collection)
+        threading.Thread(target=self._follow, args=(collection,), daemon=True).start()
+
+    def _follow(self, collection: _Collection[T]) -> None:
+        may_watch = True
+        while not self._stopped.is_set():
+            watching = may_watch and bool(collection.version)
+            try:
+                if watching:
+                    self._watch(collection)
+                else:
+                    self._list(collection)
+                self._stopped.wait(0.05 if may_watch else max(POLL_S, POLL_PAUSES * collection.fastest_list_s))
+            except Exception as error:  # a thread that died would look like a cluster in which nothing happens
+                status = error.status if isinstance(error, RestError) else 0
+                if watching and status == FORBIDDEN:
+                    may_watch = False
+                    continue
+                # The error's own text may quote a response or the output of a credential plugin.
+                collection.failure = f"status {status}" if status else "no usable response"
+                collection.version = ""
+                may_watch = True  # an API server that is starting also responds with 403
+                self._stopped.wait(RETRY_S)
+
+    def _list(self, collection: _Collection[T]) -> None:
+        requested = collection.listing_since = time.monotonic()
+        kind = ObjectList[collection.kind]  # type: ignore[name-defined]
+        listed = self._rest.get(collection.path, kind, timeout_s=LIST_TIMEOUT_S)
+        with self.lock:
+            if not self._stopped.is_set():
+                collection.replace(listed.items, Seen(collection.known_at, time.monotonic()))
+                self._close_gap(collection)
+                collection.version = listed.metadata.resource_version
+                collection.known_at = max(requested, time.monotonic() - SLOW_LIST_S)
+                collection.fastest_list_s = min(collection.fastest_list_s, time.monotonic() - requested)
+
+    def _watch(self, collection: _Collection[T]) -> None:
+        query: dict[str, str | int] = {
+            "watch": "1",
+            "resourceVersion": collection.version,
+            "allowWatchBookmarks": "true",
+            "timeoutSeconds": WATCH_S,
+        }
+        for event in self._rest.watch(collection.path, _Event, query, timeout_s=WATCH_S + 5):
+            now = time.monotonic()
+            with self.lock:
+                if event.type == "ERROR" or self._stopped.is_set():  # the server no longer has that version
+                    collection.version = ""
+                    return
+                if event.type != "BOOKMARK":
+                    changed = msgspec.json.decode(event.object, type=collection.kind)
+                    (collection.remove if event.type == "DELETED" else collection.update)(changed, Seen(now, now))
+                collection.version = msgspec.json.decode(event.object, type=_Versioned).metadata.resource_version
+                collection.known_at = now
+        collection.known_at = time.monotonic()
+
+    def _close_gap(self, collection: _Collection[T]) -> None:
+        if problem := collection.problem:
+            reason = f"{collection.name} could not be read ({problem})"
+            self._gaps.append(MeasurementGap(collection.known_at, time.monotonic(), reason))
+        collection.failure, collection.listing_since = "", inf

@@ -1,0 +1,106 @@
+"""Makes one series of samples for each target out of those of several probe pods, which come and go.
+
+A probe pod may be the cause of its own failures. These are left out, together with its successes right after them, so
+that another pod must cover that time or it becomes a gap. Times are seconds on this machine's monotonic clock.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from math import floor, inf
+
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.outage import (
+    SUCCESS_THRESHOLD,
+    Interval,
+    find_stalls,
+    inconclusive_reason,
+    merge_intervals,
+)
+from evenkeel.chaos.clients.prober.sample import Recording, Sample
+
+MARGIN_S = 5.0  # how long before and after a sign of trouble a pod's failures may be its own
+PERIOD_S = 5.0  # the worst pod is chosen for this long; the worst of each request would inflate a share of failures
+
+
+class Witness:
+    """Decides which samples of one probe pod say something about their target."""
+
+    def __init__(self) -> None:
+        self._doubts: list[Interval] = []
+        self._lags: list[Interval] = []
+        self._blind_until: dict[str, float] = {}  # for the targets that it has reached
+
+    def doubt(self, start: float, end: float) -> None:
+        """Record that the pod was lost, or its node not Ready, from `start` to `end`."""
+        self._doubts = _with(self._doubts, start, end)
+
+    def lagged(self, start: float, end: float) -> None:
+        """Record that the pod's log was unreadable from `start` to `end`. Its node may have been cut off, or busy."""
+        self._lags = _with(self._lags, start, end)
+
+    def counts(self, target: Target, sample: Sample, *, any_succeeded: bool) -> bool:
+        """Return whether a conclusive sample counts. Pass each one once, in order of schedule.
+
+        `any_succeeded` says that some pod reached the target at that time.
+        """
+        if sample.ok:
+            return sample.scheduled > self._blind_until.setdefault(target.name, -inf)
+        if target.name not in self._blind_until:  # a new node may not have the routes of Services yet
+            return False
+        trouble = [*self._doubts, *self._lags] if any_succeeded else self._doubts
+        if any(each.start < sample.finished and sample.scheduled < each.end for each in trouble):
+            self._blind_until[target.name] = sample.scheduled + max(MARGIN_S, SUCCESS_THRESHOLD * target.interval_s)
+            return False
+        return True
+
+
+def _with(intervals: Sequence[Interval], start: float, end: float) -> list[Interval]:
+    return merge_intervals([*intervals, Interval(start - MARGIN_S, end + MARGIN_S)])
+
+
+class Merger:
+    """Puts the samples of all pods on one schedule from `zero`, which moves each by half an interval at most."""
+
+    def __init__(self, targets: Sequence[Target], zero: float) -> None:
+        self._targets = targets
+        self._zero = zero
+        self._next_slot = [0] * len(targets)
+        self._written = [0] * len(targets)
+
+    def merge(self, recordings: Sequence[tuple[Witness, Recording]], until: float) -> Iterator[Sample]:
+        """Yield the samples from the previous call's `until` to this one's. There is none where no pod counts."""
+        stalls = [find_stalls(recording.samples.values()) for _, recording in recordings]
+        for index, target in enumerate(self._targets):
+            slots = range(self._next_slot[index], floor((until - self._zero) / target.interval_s) + 1)
+            self._next_slot[index] += len(slots)
+            due = [
+                (witness, slot, sample)
+                for (witness, recording), own_stalls in zip(recordings, stalls, strict=True)
+                for sample in recording.samples[target.name]
+                if (slot := round((sample.scheduled - self._zero) / target.interval_s)) in slots
+                and not inconclusive_reason(sample, own_stalls)
+            ]
+            succeeded = {slot for _, slot, sample in due if sample.ok}
+            periods: dict[float, dict[Witness, dict[int, Sample]]] = defaultdict(lambda: defaultdict(dict))
+            for witness, slot, sample in due:
+                if witness.counts(target, sample, any_succeeded=slot in succeeded):
+                    periods[(slot - slots.start) * target.interval_s // PERIOD_S][witness][slot] = sample
+            for _, by_witness in sorted(periods.items()):
+                chosen: dict[int, Sample] = {}
+                for samples in sorted(by_witness.values(), key=_failures):
+                    chosen |= samples
+                for slot, sample in sorted(chosen.items()):
+                    yield self._moved(sample, index, self._zero + slot * target.interval_s)
+
+    def _moved(self, sample: Sample, target: int, due: float) -> Sample:
+        seq = self._written[target]
+        self._written[target] += 1
+        times = (round(due + at - sample.scheduled, 6) for at in (sample.scheduled, sample.started, sample.finished))
+        scheduled, started, finished = times
+        return Sample(seq, scheduled, started, finished, sample.outcome, sample.status, target)
+
+
+def _failures(samples: dict[int, Sample]) -> int:
+    return sum(not sample.ok for sample in samples.values())

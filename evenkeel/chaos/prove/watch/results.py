@@ -1,0 +1,213 @@
+"""Turns an observation into the experiments of run.json: one for each disruption, and one for the rest of the time."""
+
+from __future__ import annotations
+
+import heapq
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.matrix import Row, Scenario
+from evenkeel.base.result.verdict import merge
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.prober.outage import Interval, Window, overlap
+from evenkeel.chaos.experiment.conclusion.probe_results import evaluate_outage
+from evenkeel.chaos.prove.watch.attribution import SETTLE_S, Causes, Disruption, Kind
+from evenkeel.chaos.prove.watch.series import Series
+from evenkeel.chaos.prove.watch.subjects import Subject
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Proof, Result, Target, explain
+from evenkeel.model.impact.columns import SCENARIOS
+from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, allowed_outage
+
+MAX_EXPERIMENTS = 200  # the worst are kept
+SAMPLES_FILE = "observation.samples.jsonl"
+POD_SAMPLES_FILE = "probe-pods.samples.jsonl"
+REMAINDER = "observation"
+"""The name of the last experiment. It holds the outages without a known cause, and the checks of the whole run."""
+
+Group = tuple[Disruption, ...]
+
+
+@dataclass(frozen=True, kw_only=True)
+class Observation:
+    """All that was recorded. `series` has the samples of each of `subjects`, by the name of its target."""
+
+    period: Interval
+    subjects: Sequence[Subject]
+    series: Mapping[str, Series]
+    disruptions: Sequence[Disruption]
+    rows: Mapping[str, Row]
+    profile: Profile
+    timestamp: Callable[[float], str]
+    checks: Sequence[Check] = ()
+    unprobed: Sequence[str] = ()
+    continuous: bool = True  # false: the samples may lack a period without showing it
+
+
+def period_of(disruption: Disruption) -> Interval:
+    """Return the time in which a disruption may affect requests."""
+    return Interval(disruption.start - disruption.lead_s - 1.0, disruption.end + SETTLE_S)
+
+
+def experiments(observation: Observation) -> list[Result]:
+    """Return the disruptions that concern an observed service in the order of their start, and last `REMAINDER`."""
+    groups: dict[Group, dict[str, list[Window]]] = defaultdict(dict)
+    for subject in observation.subjects:
+        name = subject.target.name
+        causes = Causes(observation.disruptions, subject.row.name, subject.needs)
+        groups[()][name] = []
+        for disruption in observation.disruptions:
+            if any(loss.service == subject.row.name for loss in disruption.losses):
+                groups[disruption,][name] = []
+        for window in observation.series[name].windows:
+            groups[causes.of(window)].setdefault(name, []).append(window)
+    remainder = _remainder(observation, groups.pop(()))
+    results = (_disruption(observation, group, windows) for group, windows in groups.items())
+    worst = heapq.nlargest(MAX_EXPERIMENTS, (result for result in results if result.targets), key=_severity)
+    if len(worst) == MAX_EXPERIMENTS:
+        message = f"only the worst {MAX_EXPERIMENTS} of {len(groups)} disruptions are listed"
+        remainder.checks.append(Check(name="listed", verdict=UNKNOWN, message=message, affects_verdict=False))
+    return [*sorted(worst, key=lambda result: result.injected or ""), remainder]
+
+
+def _severity(result: Result) -> tuple[bool, bool, float]:
+    return result.verdict is FAIL, result.verdict is UNKNOWN, max(target.affected_s for target in result.targets)
+
+
+def _disruption(observation: Observation, group: Group, windows: Mapping[str, Sequence[Window]]) -> Result:
+    first = group[0]
+    if len(group) == 1:
+        scenarios = first.kind.scenarios
+    else:  # the drains of several nodes at once are no case of the drain of one
+        scenarios = [Scenario.UPGRADE] if all(Scenario.UPGRADE in each.kind.scenarios for each in group) else []
+    whole = observation.period
+    spans = [*map(period_of, group), *(window for each in windows.values() for window in each)]
+    period = Interval(max(whole.start, min(span.start for span in spans)), max(span.end for span in spans))
+    start = max(whole.start, min(each.start for each in group))
+    is_single_test = len(group) == 1 and scenarios[0] in (Scenario.DRAIN, Scenario.ROLLOUT)
+    tested = set()
+    if is_single_test and observation.continuous and period.end <= whole.end:
+        tested = {service for service in {loss.service for loss in first.losses} if first.tested(service)}
+    targets = []
+    for subject in observation.subjects:
+        own = windows.get(subject.target.name)
+        if own is None:
+            continue
+        others = _other_windows(observation.series[subject.target.name], own)
+        if overlap(others, period.start, period.end):  # this disruption may have had a part in them
+            tested.discard(subject.row.name)
+            if not own:
+                continue
+        limit = observed_limit(observation.profile, subject.row, scenarios)
+        targets.append(_target(observation, subject, own, period, start, limit))
+    rows = [observation.rows[name] for name in sorted(tested) if name in observation.rows]
+    pods = list(dict.fromkeys(loss.pod for each in group for loss in each.losses))
+    title = join_truncated([str(each) for each in group], 4, " and ")
+    result = Result(
+        name=first.kind.value if len(group) == 1 else "several-at-once",
+        fault=SCENARIOS[scenarios[0]].fault if is_single_test else "",
+        title=title[0].upper() + title[1:],
+        target=join_truncated([each.target for each in group], 4),
+        variant="observed",
+        observed=scenarios,
+        application=rows[0].workloads[0] if first.kind is Kind.ROLLOUT and rows and rows[0].workloads else "",
+        verdict=UNKNOWN,
+        hit=[name for row in rows for name in (*row.workloads, f"Service {row.name}")],
+        proof=Proof(
+            what="pods that went out of service", before="", after=join_truncated(pods, 8) or "none", proven=True
+        ),
+        started=observation.timestamp(period.start),
+        injected=observation.timestamp(start),
+        finished=observation.timestamp(min(period.end, whole.end)),
+        targets=targets,
+    )
+    return _judged(result)
+
+
+def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]) -> Result:
+    period = observation.period
+    targets = []
+    for subject in observation.subjects:
+        limit = observed_limit(observation.profile, subject.row, ())
+        own = windows[subject.target.name]
+        target = _target(observation, subject, own, period, period.start, limit, whole=True)
+        samples = POD_SAMPLES_FILE if subject.inside else SAMPLES_FILE
+        targets.append(replace(target, samples=samples, timeline=target.timeline if own else []))
+    result = Result(
+        name=REMAINDER,
+        title="The observation, apart from its disruptions",
+        observed=[],
+        verdict=UNKNOWN,
+        started=observation.timestamp(period.start),
+        injected=observation.timestamp(period.start),
+        finished=observation.timestamp(period.end),
+        targets=targets,
+        unprobed=list(observation.unprobed),
+        checks=list(observation.checks),
+    )
+    return _judged(result)
+
+
+def _other_windows(series: Series, own: Sequence[Window]) -> list[Window]:
+    starts = {window.start for window in own}
+    return [window for window in series.windows if window.start not in starts]
+
+
+def _target(
+    observation: Observation,
+    subject: Subject,
+    windows: Sequence[Window],
+    period: Interval,
+    zero: float,
+    limit: OutageLimit,
+    *,
+    whole: bool = False,
+) -> Target:
+    series = observation.series[subject.target.name]
+    buckets = series.timeline(period, zero, _other_windows(series, windows))
+    requests = series.requests if whole else sum(bucket.ok + bucket.failed for bucket in buckets)
+    target = evaluate_outage(
+        subject.target,
+        series.outage(windows, period, requests),
+        limit,
+        observation.timestamp,
+        stops=limit.seconds is None,
+        cut_short=bool(windows) and series.still_failing and windows[-1] is series.windows[-1],
+    )
+    target = replace(target, timeline=buckets)
+    lacks_timeline = not whole and min(period.end, observation.period.end) > series.timeline_until
+    if not lacks_timeline and not series.dropped:
+        return target
+    target = replace(target, cut_short=target.cut_short or (lacks_timeline and bool(windows)))
+    reason = "there were too many outages and disruptions to keep them all"
+    return target if target.verdict is FAIL else replace(target, verdict=UNKNOWN, reason=reason)
+
+
+def observed_limit(profile: Profile, row: Row, scenarios: Sequence[Scenario]) -> OutageLimit:
+    """Return the limit of the closest of the scenarios that has one. No tier excuses an outage without a scenario.
+
+    A cell has no limit if its estimate is beyond what a manifest can change. That does not excuse a real outage.
+    """
+    service = ServiceClass(row.tier, row.probed_as)
+    if not scenarios:
+        return allowed_outage(profile, "", service, must_survive=True)
+    of_cells = {cell.scenario: OutageLimit(cell.allowed_s) for cell in row.cells if cell.allowed_s is not None}
+    limits = (of_cells.get(scenario) or allowed_outage(profile, scenario, service) for scenario in scenarios)
+    return next((limit for limit in limits if limit != NO_LIMIT), NO_LIMIT)
+
+
+def _judged(result: Result) -> Result:
+    checks = [check.verdict for check in result.checks if check.affects_verdict]
+    verdict = merge([*checks, *(target.verdict for target in result.targets)])
+    reasons = [] if verdict is PASS else list(_reasons(result, verdict))
+    return replace(result, verdict=verdict, reason=join_truncated(reasons, 3, "; "))
+
+
+def _reasons(result: Result, verdict: str) -> Iterator[str]:
+    yield from (check.message for check in result.checks if check.affects_verdict and check.verdict == verdict)
+    for target in result.targets:
+        if target.verdict == verdict:
+            yield explain(target) if verdict == FAIL else f"{target.name}: {target.reason}"

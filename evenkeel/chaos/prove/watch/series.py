@@ -1,0 +1,153 @@
+"""Reduces the samples of one target to its outages, a slice at a time, so that hours of them fit into memory."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Sequence
+from math import inf
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.model import BUCKET_S, Bucket
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.latency import timeline
+from evenkeel.chaos.clients.prober.outage import (
+    SUCCESS_THRESHOLD,
+    Interval,
+    MeasurementGap,
+    Outage,
+    Window,
+    compute_outage,
+    find_stalls,
+    merge_intervals,
+    overlap,
+)
+from evenkeel.chaos.clients.prober.sample import Sample
+
+IntervalT = TypeVar("IntervalT", bound=Interval)
+SLICE_SAMPLES = 100  # a slice ends after these once the target is healthy
+MAX_SLICE_SAMPLES = 5_000
+MAX_WINDOWS = 5_000  # and as many gaps; the shortest are dropped
+MAX_BUCKETS = 15_000  # about an hour of outages and disruptions
+
+
+class Series:
+    """The outages and gaps of one target. Its timeline is kept only around them, and during `of_interest`."""
+
+    def __init__(self, target: Target, since: float, of_interest: Sequence[Interval] = ()) -> None:
+        """Begin at `since` on the monotonic clock, when the target was healthy."""
+        self.target = target
+        self.requests = 0
+        self.windows: list[Window] = []
+        self.holes: list[MeasurementGap] = []
+        self.dropped = 0  # windows and gaps
+        self.timeline_until = inf  # when the timeline was full
+        self.still_failing = False
+        self._zero = self._since = since
+        self._of_interest = merge_intervals(of_interest)
+        self._buckets: list[Bucket] = []
+        self._early: dict[int, Sample] = {}  # those that finished before an earlier one
+        self._next = 0
+        self._slice: list[Sample] = []
+
+    def add(self, sample: Sample) -> None:
+        """Add the next sample in order of completion."""
+        self._early[sample.seq] = sample
+        while (due := self._early.pop(self._next, None)) is not None:
+            self._next += 1
+            if due.scheduled <= self._zero:
+                continue
+            if len(self._slice) >= MAX_SLICE_SAMPLES or (len(self._slice) >= SLICE_SAMPLES and self._is_healthy()):
+                self._reduce(None)
+            self._slice.append(due)
+
+    def finish(self, until: float) -> None:
+        """Evaluate the remaining samples. The target should have been probed until `until`."""
+        self._slice += [sample for _, sample in sorted(self._early.items())]
+        latest = [sample for sample in self._slice if sample.outcome.conclusive][-SUCCESS_THRESHOLD:]
+        self.still_failing = not all(sample.ok for sample in latest)
+        self._reduce(until)
+
+    def _is_healthy(self) -> bool:
+        return all(sample.ok for sample in self._slice[-SUCCESS_THRESHOLD:])
+
+    def _reduce(self, until: float | None) -> None:
+        samples, self._slice = self._slice, []
+        interval_s = self.target.interval_s
+        stalls = find_stalls([samples])
+        outage = compute_outage(samples, interval_s, prober_stalls=stalls, since=self._since, until=until)
+        self.requests += outage.requests
+        for window in outage.windows:
+            if self.windows and window.start - self.windows[-1].end < SUCCESS_THRESHOLD * interval_s - 1e-6:
+                self.windows[-1] = _joined(self.windows[-1], window)  # the end of a slice has cut it
+            else:
+                self.windows.append(window)
+        self.holes += outage.holes
+        self.windows, self.holes = self._longest(self.windows), self._longest(self.holes)
+        if not samples:
+            return
+        end = samples[-1].scheduled
+        if self.timeline_until == inf and (outage.windows or overlap(self._of_interest, self._since, end)):
+            self._add_buckets(timeline(samples, self._zero))
+            if len(self._buckets) >= MAX_BUCKETS:
+                self.timeline_until = end
+        self._since = end
+
+    def _add_buckets(self, buckets: list[Bucket]) -> None:
+        if buckets and self._buckets and self._buckets[-1].t_s == buckets[0].t_s:
+            first, second = self._buckets.pop(), buckets[0]
+            slowest = max(first.max_latency_s or 0.0, second.max_latency_s or 0.0) or None
+            buckets[0] = Bucket(first.t_s, first.ok + second.ok, first.failed + second.failed, slowest)
+        self._buckets += buckets
+
+    def _longest(self, intervals: list[IntervalT]) -> list[IntervalT]:
+        if len(intervals) <= MAX_WINDOWS:
+            return intervals
+        kept = sorted(intervals[:-1], key=lambda interval: -interval.length)[: MAX_WINDOWS // 2]
+        self.dropped += len(intervals) - len(kept) - 1
+        return [*sorted(kept, key=lambda interval: interval.start), intervals[-1]]
+
+    def timeline(self, period: Interval, zero: float, without: Sequence[Interval] = ()) -> list[Bucket]:
+        """Return the buckets of `period` with their time since `zero`, except those that touch one of `without`."""
+        first, last = (
+            bisect_left(self._buckets, moment - self._zero, key=lambda bucket: bucket.t_s)
+            for moment in (period.start - BUCKET_S, period.end)
+        )
+        without = [
+            each for each in without if each.start < period.end + BUCKET_S and period.start - BUCKET_S < each.end
+        ]
+        timed = ((self._zero + bucket.t_s, bucket) for bucket in self._buckets[first:last])
+        return [
+            replace(bucket, t_s=round(start - zero, 3))
+            for start, bucket in timed
+            if not (bucket.failed and overlap(without, start, start + BUCKET_S))
+        ]
+
+    def outage(self, windows: Sequence[Window], period: Interval, requests: int) -> Outage:
+        """Return the outage that consists of `windows`, and of the gaps that touch `period`."""
+        interval_s = self.target.interval_s
+        holes = [hole for hole in self.holes if hole.start < period.end and period.start < hole.end]
+        margin_s = SUCCESS_THRESHOLD * interval_s  # fewer successes between two gaps do not end an outage
+        unseen = merge_intervals(Interval(hole.start - interval_s, hole.end + margin_s) for hole in holes)
+        bounds = [*(each.length - margin_s for each in unseen), *(each.duration + each.error_bar for each in windows)]
+        failed = sum(window.failed for window in windows)
+        return Outage(
+            requests=max(requests, failed),
+            failed=failed,
+            windows=list(windows),
+            holes=holes,
+            at_most=max(bounds, default=0.0),
+            longest_hole=max(holes, key=lambda hole: hole.length, default=None),
+        )
+
+
+def _joined(first: Window, second: Window) -> Window:
+    return Window(
+        first.start,
+        second.end,
+        duration=first.duration + second.duration + max(0.0, second.start - first.end),
+        error_bar=first.error_bar + second.error_bar,
+        at_least=first.at_least + second.at_least,
+        failed=first.failed + second.failed,
+    )

@@ -1,0 +1,144 @@
+"""Chooses the services of an observation, and the requests that are sent to them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.matrix import FAULT_KINDS, Row
+from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.probes import routes, user_probes
+from evenkeel.chaos.context.application import Application, fixed_selector
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.prove.estimation import Estimates
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.rest import Rest
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.views.cluster_dns import ClusterDNS
+
+DNS_ROW = "DNS"
+HOW_TO_PROBE = "give it a probe with a `url` in the policy, or name it or its namespace and pass --probe-pods"
+
+
+@dataclass(frozen=True)
+class Subject:
+    """One request to one service. `needs` are the services that it depends on, directly or not."""
+
+    row: Row
+    target: Target
+    needs: frozenset[str] = frozenset()
+    inside: bool = False  # probe pods send it, and not this machine
+    other_ports: tuple[int, ...] = ()  # those of its Service that a health check leaves out
+
+
+def find_subjects(
+    estimates: Estimates, settings: Settings, profile: Profile, rest: Rest, *, probe_pods: bool, all_chosen: bool
+) -> list[Subject]:
+    """Return the requests to the services: those with an external URL, and with `probe_pods` those from inside.
+
+    If `all_chosen`, probe pods also send health checks to the services to which the policy gives them no request.
+
+    Raises:
+        UsageError: There is none or too many, or one leads to a kind of workload that can't be probed.
+        ProbeError: A probe can't be sent as it is defined.
+        ClusterError: A Service or workload can't be read.
+    """
+    cluster = settings.open_cluster()
+    rows = {row.name: row for row in estimates.matrix.rows}
+    for key in profile.probes:
+        namespace = key.partition("/")[0]
+        if any(name.startswith(f"{namespace}/") for name in estimates.application.services):
+            services = estimates.snapshot.list_in_namespace(Service, namespace)
+            user_probes.require_service(key, [service.name for service in services])
+    wanted = [route for route in profile.inside if probe_pods and route != routes.DNS]
+    if probe_pods and not wanted:
+        raise UsageError("--probe-pods: the policy's `inside` has no route to a Service; add `service` to that list")
+    subjects = []
+    for name, service in estimates.application.services.items():
+        usable = {
+            key: [
+                probe for probe in profile.probes.get(key, ()) if probe.url or (probe_pods and not probe.service_proxy)
+            ]
+            for key in sorted(service.aliases)
+        }
+        probes = {key: each for key, each in usable.items() if each}
+        context = ExperimentContext(
+            cluster, rest, _applications(service.row), internal_routes=wanted, external_url=settings.app_url
+        )
+        resolved = user_probes.from_profile(context, replace(profile, probes=probes))
+        if resolved.unmatched_services or (settings.app_url and not context.applications):
+            raise UsageError(
+                f"{name} can't be observed: its Service leads to no workload ({', '.join(FAULT_KINDS)}); "
+                "remove its probes, or choose other services"
+            )
+        outside = [*resolved.outside, *user_probes.from_options(context, settings)]
+        from_pods = resolved.inside
+        other_ports: tuple[int, ...] = ()
+        if wanted and all_chosen and not from_pods and not service.row.down_reason:
+            from_pods = _health_checks(context, name, service.aliases)
+            other_ports = _tcp_ports(estimates.snapshot, name)[1:]
+        for targets, is_inside in ((outside, False), (from_pods, True)):
+            subjects += [
+                Subject(service.row, replace(each, service=name), _needs(rows, name), is_inside, other_ports)
+                for each in targets
+            ]
+    if not subjects and probe_pods:
+        raise UsageError("no service can be probed: name one or a namespace, or give it `probes` in the policy")
+    if not subjects:
+        raise UsageError(f"no chosen service has a URL, so nothing would be observed: {HOW_TO_PROBE}")
+    if routes.DNS in profile.inside and any(subject.inside for subject in subjects):
+        subjects.append(_dns(rows, estimates.snapshot, profile))
+    if (count := sum(subject.inside for subject in subjects)) > inside.MAX_TARGETS:
+        raise UsageError(
+            f"probe pods send at most {inside.MAX_TARGETS} probes, and these services need {count}; "
+            "choose fewer, or set `inside: [service, headless]` in the policy"
+        )
+    return subjects
+
+
+def _health_checks(context: ExperimentContext, name: str, aliases: Collection[str]) -> list[Target]:
+    """Return the default probes of the service `name`, without those of other Services in front of its workloads."""
+    applications = [replace(app, service=name.partition("/")[2]) for app in context.applications]
+    targets = routes.default_targets(context.rest, applications, context.internal_routes)
+    return list({target.name: target for target in targets if target.service in aliases}.values())
+
+
+def _tcp_ports(snapshot: Snapshot, name: str) -> tuple[int, ...]:
+    service = snapshot.get_object(Service, *name.split("/", 1))
+    return tuple(port.port for port in (service and service.spec.ports) or () if port.protocol == "TCP")
+
+
+def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Subject:
+    """Return a lookup of a name. Clients need one before each request, but the other probes go to addresses."""
+    needs: frozenset[str] = frozenset()
+    with suppress(Unreadable):
+        if (service := ClusterDNS(snapshot, profile).service) is not None:
+            needs = frozenset({"/".join(service.key)})
+    row = rows.get(DNS_ROW) or Row(name=DNS_ROW, backend_summary="not read", shared=True)
+    return Subject(row, replace(routes.DNS_TARGET, service=DNS_ROW), needs, inside=True)
+
+
+def selectors(estimates: Estimates, subjects: list[Subject]) -> Mapping[str, Mapping[str, str]]:
+    """Return the label selectors of the observed Services and of their dependencies, by NAMESPACE/NAME."""
+    names = {name for subject in subjects for name in (subject.row.name, *subject.needs) if "/" in name}
+    services = {name: estimates.snapshot.get_object(Service, *name.split("/", 1)) for name in names}
+    return {name: fixed_selector(service) for name, service in services.items() if service is not None}
+
+
+def _applications(row: Row) -> list[Application]:
+    workloads = (reference.split(" ", 1) for reference in row.workloads)
+    return [Application(kind, *name.split("/", 1)) for kind, name in workloads if kind in FAULT_KINDS]
+
+
+def _needs(rows: Mapping[str, Row], name: str) -> frozenset[str]:
+    reached = {name}
+    while further := {each.service for known in reached & rows.keys() for each in rows[known].depends_on} - reached:
+        reached |= further
+    return frozenset(reached - {name})

@@ -1,1 +1,0 @@
-"""Stop conditions, which roll a fault back before its experiment is over."""

@@ -1,0 +1,96 @@
+"""The functions that Chaos Toolkit calls.
+
+The experiment files call `run_fault`, so that `chaos run experiments/pods/pod-kill.yaml` does what `prove --fault
+pod-kill` does. They also name this module as a Chaos Toolkit control. It refuses to run without permission, points the
+probes of the steady-state hypothesis at the cluster under test, and turns the verdict into an exit code, which is 0
+only for a pass.
+"""
+
+from __future__ import annotations
+
+import sys
+from contextlib import ExitStack, suppress
+from typing import Any
+
+import msgspec
+from chaoslib.exceptions import InterruptExecution
+
+from evenkeel.base.confidentiality import redact
+from evenkeel.chaos.context.settings import Settings, from_environment
+from evenkeel.chaos.experiment.run import run
+from evenkeel.chaos.experiment.runner import DISRUPTION_NOT_ALLOWED
+from evenkeel.chaos.faults import experiment
+from evenkeel.chaos.faults.catalogue import fault as find
+from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.result import FAIL, PASS
+from evenkeel.chaos.toolkit import hypothesis
+from evenkeel.kube import clusters
+
+USAGE_EXIT_CODE = 4
+
+_settings: Settings | None = None  # read once: while the hypothesis is evaluated, KUBECONFIG names a temporary file
+_hypothesis_scope = ExitStack()
+
+
+def configure_control() -> None:
+    """Raise `SystemExit` with code 4 unless disruption is allowed. Chaos Toolkit calls this hook first."""
+    global _settings
+    try:
+        _settings = from_environment()
+        refusal = "" if _settings.allow_disruption else DISRUPTION_NOT_ALLOWED
+    except ValueError as error:
+        refusal = str(error)
+    if refusal or _settings is None:
+        sys.stderr.write(f"evenkeel: {refusal}\n")
+        raise SystemExit(USAGE_EXIT_CODE)
+    with suppress(Exception):  # the hypothesis or the fault reports why the cluster can't be opened
+        cluster = _settings.open_cluster()
+        if _settings.cluster == clusters.BY_KUBECONFIG:
+            _settings = msgspec.structs.replace(_settings, kubeconfig=str(cluster.kubeconfig))
+
+
+def before_hypothesis_control(context: dict[str, Any], configuration: dict[str, Any]) -> None:
+    """Point the probes of the steady-state hypothesis at the cluster and the application under test.
+
+    Raises:
+        InterruptExecution: That is not possible. Chaos Toolkit ignores every other exception of a control, and would
+            then probe whichever cluster the kubeconfig's current context names.
+    """
+    try:
+        _hypothesis_scope.enter_context(hypothesis.targeting(_settings or from_environment(), context, configuration))
+    except Exception as error:
+        message = redact.message(str(error))
+        raise InterruptExecution(
+            f"evenkeel: the steady-state hypothesis can't be evaluated: {message}. "
+            "Check EVENKEEL_CLUSTER, EVENKEEL_CONTEXT and EVENKEEL_APP"
+        ) from None
+
+
+def after_hypothesis_control(context: dict[str, Any]) -> None:
+    """Restore the environment that `before_hypothesis_control` changed."""
+    _hypothesis_scope.close()
+
+
+def run_fault(fault: str, target: str, **durations: Any) -> dict[str, Any]:
+    """Run the fault with this id on `target`, and return the result as an entry of `experiments[]` in run.json.
+
+    `durations` are further fields of `Experiment`, in seconds.
+    """
+    shipped = experiment.find(fault)
+    fields = {"name": shipped.name, "title": shipped.title, "fault": fault, "target": target, **durations}
+    result = run(msgspec.convert(fields, Experiment), _settings or from_environment(), find(fault))
+    return dict(msgspec.to_builtins(result))
+
+
+def after_experiment_control(context: dict[str, Any], state: dict[str, Any]) -> None:
+    """Add the result to Chaos Toolkit's journal under the key `evenkeel`.
+
+    The verdict `fail` becomes a deviation, and any other verdict except `pass` a failed experiment.
+    """
+    results = [activity["output"] for activity in state.get("run") or () if isinstance(activity.get("output"), dict)]
+    state["evenkeel"] = results[0] if results else {}
+    verdict = state["evenkeel"].get("verdict")
+    if verdict == FAIL:
+        state["deviated"] = True
+    elif verdict != PASS:
+        state["status"] = "failed"

@@ -1,0 +1,64 @@
+"""Prepares the steady-state hypothesis of a shipped experiment for `chaos run`.
+
+Its probes come from chaostoolkit-kubernetes, which knows nothing of Evenkeel's settings and would use the current
+context of the default kubeconfig.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.faults.experiment import NODE_PROBE
+from evenkeel.kube import official_client
+from evenkeel.kube.objects.pod import LabelSelector
+from evenkeel.kube.rest import Rest
+
+_EXPRESSIONS = {
+    "In": "{key} in ({values})",
+    "NotIn": "{key} notin ({values})",
+    "Exists": "{key}",
+    "DoesNotExist": "!{key}",
+}
+
+
+@contextmanager
+def targeting(settings: Settings, hypothesis: dict[str, Any], configuration: dict[str, Any]) -> Iterator[None]:
+    """Make the probes of `hypothesis` address the same cluster and application as the fault, within the block.
+
+    The variables `app_namespace`, `app_selector` and `app_replicas` are set in Chaos Toolkit's `configuration` from the
+    workload as it is now, because an autoscaler may have changed it since the last evaluation. A run that is confined
+    to one namespace may not list nodes, so the node probe is removed from its hypothesis.
+
+    Raises:
+        ClusterError: The cluster can't be reached, or the application does not exist.
+        ProfileError: The requested profile is invalid.
+        ValueError: The application's name is malformed.
+    """
+    cluster = settings.open_cluster()
+    rest = Rest.for_cluster(cluster)
+    target = application.resolve(rest, settings.applications[0])
+    spec = application.workload(rest, target).spec
+    configuration["app_namespace"] = target.namespace
+    configuration["app_selector"] = format_selector(spec.selector or LabelSelector())
+    configuration["app_replicas"] = 1 if spec.replicas is None else spec.replicas
+    if cluster.confined_to:
+        hypothesis["probes"] = [probe for probe in hypothesis["probes"] if probe["name"] != NODE_PROBE]
+    with official_client.use_cluster(cluster):
+        yield
+
+
+def format_selector(selector: LabelSelector) -> str:
+    """Return a label selector in the syntax of `kubectl --selector`.
+
+    Source: Kubernetes documentation, "Labels and Selectors".
+    """
+    labels = [f"{key}={value}" for key, value in (selector.match_labels or {}).items()]
+    expressions = [
+        _EXPRESSIONS[requirement.operator].format(key=requirement.key, values=",".join(requirement.values or ()))
+        for requirement in selector.match_expressions or ()
+    ]
+    return ",".join([*labels, *expressions])
