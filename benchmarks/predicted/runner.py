@@ -18,14 +18,17 @@ from evenkeel.chaos.clients.prober.config import REFERENCE, Config
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.conclusion import probe_results
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import baseline, probing, teardown
-from evenkeel.chaos.experiment.steps import injection, preparation, recovery
+from evenkeel.chaos.experiment.measuring import baseline, probing
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
+from evenkeel.chaos.experiment.steps import preparation, recovery
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
+from evenkeel.chaos.safety.interrupt import Interrupted
 
 OBSERVATION_FACTOR = 1.5  # times the longest estimate; a service that is still out then counts as stuck
 SETTLE_S = 10.0
@@ -107,26 +110,21 @@ def run_scenario(scenario: Scenario, victim: Victim, matrix: Matrix, testbed: Te
     scenario_run = ScenarioRun(
         loss=scenario, what=f"{victim.kind} {victim.name}", rows=rows, trouble="nothing was measured"
     )
-    with graceful_shutdown():
+    block = Block(run)
+    measurement = Measurement()
+    with block.opened():
         try:
-            preparation.check(run)
-            preparation.start_watchdog(run)
-            _start_prober(run, fault)
-            injection.prepare(run)
-            injection.inject(run)
-            injection.prove(run)
-            recovery.observe(run)
-            scenario_run = finish_measurement(run, fault, scenario_run)
-        except Interrupted:
-            raise
+            block.prepare()
+            _start_prober(run, measurement, fault)
+            block.start()
+            recovery.observe(run, ProbeStatus(run, measurement))
+            scenario_run = finish_measurement(run, measurement, fault, scenario_run)
         except Exception as error:
             scenario_run = msgspec.structs.replace(scenario_run, trouble=str(error) or type(error).__name__)
         finally:
-            for step in (recovery.roll_back, teardown.clean_up):
-                try:
-                    step(run)
-                except Exception as error:
-                    run.problems.append(f"{type(error).__name__}: {error}")
+            measurement.stop()
+    if run.interrupted:
+        raise Interrupted(run.problems[-1])
     return scenario_run
 
 
@@ -146,36 +144,42 @@ def _experiment(scenario: Scenario, fault: TargetedFault, matrix: Matrix, rows: 
     return Experiment(name=f"predictions-{scenario}", fault=fault.id, target="", observe_s=(least, max(least, longest)))
 
 
-def _start_prober(run: ExperimentRun, fault: TargetedFault) -> None:
+def _start_prober(run: ExperimentRun, measurement: Measurement, fault: TargetedFault) -> None:
     """Start only the prober, with only the targets evaluated here, to leave the CPU to the services.
 
     Raises:
         NotMeasuredError: No baseline could be established.
         ProberError: The prober did not start.
     """
-    targets = [target for target in probing.targets(run) if target.name in SHARED_TARGETS or target.kind == REFERENCE]
+    targets = [
+        target
+        for target in probing.targets(run, measurement)
+        if target.name in SHARED_TARGETS or target.kind == REFERENCE
+    ]
     slower = [msgspec.structs.replace(target, interval_s=PROBE_INTERVAL_S) for target in targets]
-    run.prober = Prober(Config(targets=[*slower, *fault.probe_targets], samples=str(run.samples_path)))
-    run.prober.start()
-    baseline.establish(run)
+    measurement.prober = Prober(Config(targets=[*slower, *fault.probe_targets], samples=str(run.samples_path)))
+    measurement.prober.start()
+    baseline.establish(run, measurement)
 
 
-def finish_measurement(run: ExperimentRun, fault: TargetedFault, scenario_run: ScenarioRun) -> ScenarioRun:
+def finish_measurement(
+    run: ExperimentRun, measurement: Measurement, fault: TargetedFault, scenario_run: ScenarioRun
+) -> ScenarioRun:
     """Stop measuring before the rollback. An unverified fault or a prober that ended early invalidates the result."""
-    run.probed_until = run.clock.now()
-    run.active_prober.stop()
+    measurement.probed_until = run.clock.now()
+    measurement.active_prober.stop()
     try:
-        recording = run.active_prober.recording()
+        recording = measurement.active_prober.recording()
     except (OSError, SamplesError) as error:
         return msgspec.structs.replace(scenario_run, trouble=str(error))
-    problems = probe_results.recording_problems(run, recording)
-    if run.proven == NEVER:
+    problems = probe_results.recording_problems(measurement, recording)
+    if run.times.proven == NEVER:
         problems = ["the fault is not proven to have happened", *run.problems]
     return msgspec.structs.replace(
         scenario_run,
-        since=run.injected,
-        until=run.probed_until,
-        samples=run.active_prober.path.name,
+        since=run.times.injected,
+        until=measurement.probed_until,
+        samples=measurement.active_prober.path.name,
         held=[f"{fault.namespace}/{service}" for service in sorted(fault.held)],
         trouble="; ".join(problems),
     )

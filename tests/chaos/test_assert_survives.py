@@ -16,6 +16,8 @@ from evenkeel.chaos.clients.probes import user_probes
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.measuring import preflight
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.rest import Rest
@@ -94,8 +96,9 @@ def test_a_tier_that_names_a_service_applies_to_locust(
     experiment, fault = runner.find_experiment("pod-kill")
     settings = with_policy("tiers: {gold: {match: [reference/storefront], max_outage: 2s}}")
     run = preparation.open_run(experiment, settings, fault)
-    preparation.check(run)
-    assert run.limits.of_traffic(run.context.applications[0], None).seconds == 2
+    measurement = Measurement()
+    preflight.check(run, measurement)
+    assert measurement.limits(run).of_traffic(run.context.applications[0], None).seconds == 2
 
 
 def test_the_url_and_the_traffic_of_the_run_do_not_measure_another_application(
@@ -147,7 +150,7 @@ def test_the_url_of_the_lab_measures_only_its_reference_application(
 ) -> None:
     web = json.loads(Rest.for_cluster(settings.open_cluster()).request("GET", WEB))
     api.objects[WEB.replace("/web", "/cart")] = web
-    monkeypatch.setattr("evenkeel.chaos.experiment.measuring.probing.application_url", lambda _: api.url)
+    monkeypatch.setattr("evenkeel.chaos.experiment.steps.preparation.application_url", lambda _: api.url)
     experiment, fault = runner.find_experiment("pod-kill")
     run = preparation.open_run(experiment, replace(settings, app="reference/cart", app_url=""), fault)
     probes = user_probes.from_options(run.context, run.settings)

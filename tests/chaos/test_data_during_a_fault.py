@@ -10,7 +10,7 @@ import pytest
 
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.measuring import teardown
+from evenkeel.chaos.experiment.measuring import final_checks
 from evenkeel.chaos.result import Check, Result
 from tests.chaos.data import servers
 from tests.chaos.data.servers import Server
@@ -37,7 +37,7 @@ def data_settings(settings: Settings, redis_server: Server) -> Settings:
 
 
 def data_check(result: Result) -> Check:
-    return next(check for check in result.checks if check.name == teardown.DATA_CHECK_NAME)
+    return next(check for check in result.checks if check.name == final_checks.DATA_CHECK_NAME)
 
 
 def test_data_store_that_keeps_its_writes_passes_and_its_history_is_saved(data_settings: Settings) -> None:

@@ -15,7 +15,7 @@ import pytest
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.measuring import teardown
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps import recovery
 from evenkeel.kube import kubeconfig
 from tests.chaos.fake_api import FakeApi
@@ -72,22 +72,22 @@ def test_a_token_is_refreshed_before_it_expires(
 def test_a_token_that_stays_expired_is_not_an_outage(
     plugin_fails: bool, api: FakeApi, settings: Settings, plugin: Plugin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def expire(run: Any) -> None:
+    def expire(run: Any, clients: Any) -> None:
         api.revoked.add("Bearer first")
         if plugin_fails:
             plugin.output.unlink()
-        observe(run)
+        observe(run, clients)
 
-    def log_in_and_clean_up(run: Any) -> None:
+    def log_in_and_clean_up(measurement: Measurement) -> None:
         api.revoked.clear()
-        clean_up(run)
+        clean_up(measurement)
 
     observe = recovery.observe
-    clean_up = teardown.clean_up
+    clean_up = Measurement.stop
     api.replaces_pods = False  # the run cannot observe this without credentials
     monkeypatch.setattr(access, "API_ACCESS_LOST_TIMEOUT_S", 2.0)
     monkeypatch.setattr(recovery, "observe", expire)
-    monkeypatch.setattr(teardown, "clean_up", log_in_and_clean_up)
+    monkeypatch.setattr(Measurement, "stop", log_in_and_clean_up)
     result = runner.run("pod-kill", settings)
     assert result.verdict == "unknown", result.reason
     assert result.reason.startswith("not measured for")

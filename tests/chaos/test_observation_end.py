@@ -11,6 +11,7 @@ import pytest
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import recovery
 from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.history.fault_times import FaultTimes
 
 MAX_S = 400.0
 
@@ -25,21 +26,19 @@ def observe(
     run = SimpleNamespace(
         experiment=experiment,
         clock=SimpleNamespace(now=lambda: clock.time),
-        injection_finished=0.0,
+        times=FaultTimes(injection_finished=0.0),
         active_session=SimpleNamespace(guard=checked),
         monitor=checked,
-        active_prober=SimpleNamespace(ended_early=""),
         fault=SimpleNamespace(observers=()),
-        read_cpu_usage=lambda: None,
         recovered=False,
-        **dict.fromkeys(("context", "observed", "traffic")),
+        **dict.fromkeys(("context", "observed")),
     )
     monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda _: False)
     monkeypatch.setattr(recovery, "time", SimpleNamespace(sleep=lambda s: setattr(clock, "time", clock.time + s)))
     monkeypatch.setattr(recovery, "refresh_evidence", lambda _: None)
     monkeypatch.setattr(recovery, "has_recovered", lambda *_: clock.time >= cluster_s)
-    monkeypatch.setattr(recovery, "_clients_have_recovered", lambda _: clock.time >= clients_s)
-    recovery.observe(cast("ExperimentRun", run))
+    monkeypatch.setattr(recovery.Clients, "have_recovered", lambda _: clock.time >= clients_s)
+    recovery.observe(cast("ExperimentRun", run), recovery.Clients(cast("ExperimentRun", run)))
     return clock.time, run.recovered
 
 

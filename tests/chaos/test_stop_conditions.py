@@ -18,7 +18,7 @@ from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result, parse_timestamp
-from evenkeel.chaos.safety.monitor import Condition, Monitor
+from evenkeel.chaos.safety.monitor import Condition, Monitor, Stopped
 from evenkeel.cli import prove
 from evenkeel.cli.chaos_text import result_text
 from tests.chaos.fake_api import FakeApi
@@ -148,7 +148,9 @@ def test_a_change_in_flight_is_completed_and_no_other_begins() -> None:
                 time.sleep(0.3)
                 completed.append(number)
 
-    monitor.run([Condition("test", lambda: "met" if in_flight.wait() else "")], work)
+    condition = Condition("test", lambda: "met" if in_flight.wait() else "")
+    with pytest.raises(Stopped), monitor.interrupting(), monitor.watching([condition], roll_back=lambda: None):
+        work()
     assert completed == [1]
 
 

@@ -4,19 +4,20 @@ from __future__ import annotations
 
 from functools import partial
 from types import SimpleNamespace
-from typing import cast
+from typing import Any, cast
 
 import pytest
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
-from evenkeel.chaos.clients.probes.client import Client
-from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
+from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun, Injection
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
 from evenkeel.chaos.experiment.steps import recovery
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.experiment import Experiment
-from evenkeel.chaos.history.node_replacement import VictimNodes
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Check
 
 KINDS = {"api-write": "api-write", "app": "app"}
@@ -31,13 +32,13 @@ class FakeRun:
         self.failed = failed
         self.clock = SimpleNamespace(now=lambda: self.time)
         self.context = SimpleNamespace(health_problems=self._health_problems)
-        self.active_prober = SimpleNamespace(recording=self._recording, ended_early="")
+        self.prober: Any = SimpleNamespace(recording=self._recording, ended_early="")
         self.experiment = Experiment(fault="F-01", target="kill", healthy_within_s=60.0)
-        self.healthy: float | None = None
-        self.clients: list[Client] = []
+        self.times = FaultTimes()
+        self.is_ending_early = False
         self.fault = fault("F-01")
         self.victim = NO_VICTIM
-        self.victim_nodes = VictimNodes()
+        self.injection = Injection()
         self.checks: list[Check] = []
         self.problems: list[str] = []
 
@@ -73,5 +74,6 @@ def test_health_status_is_trusted_only_after_kubelets_could_report(
     run = FakeRun(late=(105.0, 108.0), failed=failed)
     monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda context: False)
     monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=run.clock.now, sleep=run.sleep))
-    recovery.wait_healthy(cast("ExperimentRun", run))
-    assert run.healthy == pytest.approx(healthy, abs=2 * recovery.POLL_S)
+    probes = ProbeStatus(cast("ExperimentRun", run), Measurement(prober=run.prober))
+    recovery.wait_healthy(probes.run, probes)
+    assert run.times.healthy == pytest.approx(healthy, abs=2 * recovery.POLL_S)

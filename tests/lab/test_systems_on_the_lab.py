@@ -12,7 +12,7 @@ from evenkeel.audit.verdict import Outcome
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.chaos.clients.data import evaluation
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.measuring import teardown
+from evenkeel.chaos.experiment.measuring import final_checks
 from evenkeel.chaos.result import Result
 from evenkeel.kube import pod_stream
 from evenkeel.kube.clusters.systems import LABEL
@@ -47,7 +47,7 @@ def test_system_elects_a_new_leader_in_time_when_its_leader_is_killed(lab: Lab, 
     assert result.proof.before != result.proof.after
     probed = {name} if leader_based_systems()[name].probe else set()
     assert {*probed, "app", "api-write"} <= {target.name for target in result.targets if target.requests}
-    followed = [check for check in result.checks if check.name == teardown.DATA_CHECK_NAME]
+    followed = [check for check in result.checks if check.name == final_checks.DATA_CHECK_NAME]
     assert bool(followed) == (leader_based_systems()[name].write_check_suffix is not None)
 
 

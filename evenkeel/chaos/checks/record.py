@@ -30,6 +30,7 @@ class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):
     hit_unprobed: bool = False  # the fault hit the applications under test, and one of them was not probed
     unmeasured: tuple[str, ...] = ()  # the applications that must survive, and that no client measured
     starvation: str = ""  # how other work starved the nodes' machine; `targets` and `checks` already allow for it
+    needs_limit: bool = True  # False where a test's own assertions judge the outages
     stop: Stop | None = None
     targets: tuple[Target, ...] = ()
     checks: tuple[Check, ...] = ()

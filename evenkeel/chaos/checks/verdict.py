@@ -99,7 +99,7 @@ def _uncertain(record: ExperimentRecord) -> Decision | None:
         doubts.append(f"no request was sent to {', '.join(record.unmeasured)}: give it a Service, or pass --app-url")
     if doubts:
         return Decision(UNKNOWN, "; ".join(doubts))
-    if not _limited_targets(record):
+    if record.needs_limit and not _limited_targets(record):
         return Decision(UNKNOWN, "no target had a recovery objective" if record.targets else "nothing was measured")
     return None
 
@@ -108,6 +108,8 @@ def _passed(record: ExperimentRecord) -> Decision:
     if record.dependencies:
         return Decision(PASS, "no caller hangs, and each recovers by itself")
     limited = _limited_targets(record)
+    if not limited:
+        return Decision(PASS, "the fault was proven and has ended")
     # A target that exceeds its limit by less than its error bar passes too.
     within = all(target.longest_outage_s <= (target.budget_s or 0) for target in limited)
     summary = "within every limit" if within else "no outage is proven to exceed its limit"

@@ -10,6 +10,7 @@ from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application, Workload
 from evenkeel.chaos.context.edges import NamedEdge
 from evenkeel.chaos.context.labelled_system import LabelledSystem
+from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.guarded import ChangeContext, GuardedRest, guarded
 from evenkeel.chaos.safety.preflight import ClusterState, require_healthy
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
@@ -18,6 +19,14 @@ from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
+
+
+class OtherFaults(msgspec.Struct, frozen=True, kw_only=True):
+    """What the faults of other open blocks have hit."""
+
+    footprints: Sequence[Footprint] = ()
+    nodes: frozenset[str] = frozenset()
+    applications: frozenset[str] = frozenset()  # such as "Deployment shop/web"
 
 
 class ExperimentContext(msgspec.Struct):
@@ -33,6 +42,8 @@ class ExperimentContext(msgspec.Struct):
     edges: Sequence[NamedEdge] = ()  # those that the fault hits; their callers are among `applications`
     leader_selector: str = ""  # --leader
     labelled_system: LabelledSystem | None = None  # kept from preflight on: it can't be found while it has no leader
+    other_faults: OtherFaults | None = None
+    awaited_applications: list[Application] = []  # those of inner blocks, which must become healthy too
 
     @property
     def app_namespace(self) -> str:
@@ -99,18 +110,34 @@ class ExperimentContext(msgspec.Struct):
         return self.rest.get(resource_path("coordination.k8s.io/v1/leases", namespace, component), Lease)
 
     def cluster_state(self) -> ClusterState:
-        """Return the nodes and the control-plane pods. Raises `RestError` if they can't be listed."""
-        return ClusterState.read(self.rest)
+        """Return the nodes and control-plane pods. Those that other faults hit are not Ready. Raises `RestError`."""
+        return ClusterState.read(self.rest).with_failed(self.other_faults.nodes if self.other_faults else ())
+
+    def unaffected_state(self) -> ClusterState:
+        """Return the nodes and control-plane pods that no other fault has hit. Raises `RestError`."""
+        return ClusterState.read(self.rest).without(self.other_faults.nodes if self.other_faults else ())
+
+    def is_hit_by_others(self, app: Application) -> bool:
+        """Return whether the fault of another block may keep `app` unhealthy. Any application may need a lost node."""
+        others = self.other_faults
+        return others is not None and (bool(others.nodes) or str(app) in others.applications)
+
+    def is_lost_to_others(self, pod: Pod) -> bool:
+        """Return whether the fault of another block has hit `pod`, which may still look Ready."""
+        footprints = self.other_faults.footprints if self.other_faults else ()
+        return any(footprint.includes(pod) and footprint.max_pods >= len(footprint.uids) for footprint in footprints)
 
     def health_problems(self) -> list[str]:
-        """Return a message for each unhealthy node, control-plane pod and application.
+        """Return a message for each unhealthy node, control-plane pod and application that no other fault has hit.
 
         A failed API request is returned as a problem instead of being raised.
         """
         try:
-            unhealthy = [] if self.cluster.confined_to else require_healthy(self.cluster_state())
+            unhealthy = [] if self.cluster.confined_to else require_healthy(self.unaffected_state())
             problems = [f"{refusal.object} {refusal.observed}" for refusal in unhealthy]
-            return problems + [problem for app in self.applications for problem in self._application_problems(app)]
+            applications = dict.fromkeys([*self.applications, *self.awaited_applications])
+            unaffected = [app for app in applications if not self.is_hit_by_others(app)]
+            return problems + [problem for app in unaffected for problem in self._application_problems(app)]
         except RestError as error:
             return [str(error)]
 

@@ -1,4 +1,4 @@
-"""Runs one fault, from the checks before it to the verdict. Every step is called from here."""
+"""Runs an experiment: a measured block that lasts until the cluster has recovered."""
 
 from __future__ import annotations
 
@@ -9,22 +9,18 @@ from contextlib import contextmanager
 from msgspec.structs import replace
 
 from evenkeel.base import progress
-from evenkeel.base.crash import raise_if_crash, reporting_crashes
 from evenkeel.base.profile import ProfileError
 from evenkeel.chaos.checks.audits import Audits
-from evenkeel.chaos.checks.corroboration import grafana
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.conclusion.collection import collect
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import edge_faults, own_traffic, probing, teardown
+from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.steps import injection, preparation, recovery, stop_conditions
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
-from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
 from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.snapshot.snapshot import Unreadable
@@ -86,12 +82,13 @@ def injected(
             "stop conditions can only be evaluated in an experiment; "
             "remove them from the options and from `stop` in the policy"
         )
-    preparation.check_fault(experiment_run)
+    preparation.check(experiment_run)
     experiment_run.session = session
     try:
         injection.prepare(experiment_run)
+        injection.read_evidence(experiment_run)
         injection.inject(experiment_run)
-        injection.prove(experiment_run)
+        injection.verify(experiment_run)
         if not experiment_run.problems:
             yield experiment_run
     finally:
@@ -102,7 +99,6 @@ def injected(
 
 def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Conclusion, bool]:
     """Run the experiment once. Return what it has shown, and whether it is safe to run it again."""
-    progress.report(f"{experiment.name}: preflight and baseline")
     try:
         experiment_run = preparation.open_run(experiment, settings, fault)
     except (ClusterError, Unreadable, ProfileError, ValueError) as error:
@@ -115,82 +111,12 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             verdict=UNKNOWN,
         )
         return Conclusion(not_started, ExperimentRecord(refusals=(f"not started: preflight failed: {error}",))), False
-    with reporting_crashes(), graceful_shutdown(), _cleaned_up_if_aborted(experiment_run):
-        try:
-            preparation.check(experiment_run)  # permission, health, nobody else at work
-            preparation.build_prober(experiment_run)
-            preparation.start_watchdog(experiment_run)  # it rolls back if this process dies or hangs
-            experiment_run.read_cpu_usage()  # other work shows best before the fault keeps the cluster busy
-            probing.start(experiment_run)  # returns when there is a baseline
-            own_traffic.start(experiment_run)
-            injection.prepare(experiment_run)  # records the rollback
-            _disrupt(experiment_run)
-            recovery.roll_back(experiment_run)
-            recovery.wait_healthy(experiment_run)
-            edge_faults.await_reconnections(experiment_run)
-            probing.cooldown(experiment_run)
-            own_traffic.finish(experiment_run)
-        except Interrupted as interrupted:
-            experiment_run.interrupted = True
-            experiment_run.cut_short = True
-            experiment_run.problems.append(f"interrupted by {interrupted}")
-        except preparation.NotStartedError as refused:
-            experiment_run.refusals.append(str(refused))
-        except Exception as error:
-            raise_if_crash(error)
-            logger.info("the experiment ends early", exc_info=True)
-            experiment_run.problems.append(str(error) or type(error).__name__)
-        for step in (
-            recovery.roll_back,
-            teardown.run_final_checks,
-            teardown.clean_up,
-        ):  # run each step, even if an earlier one failed
-            try:
-                step(experiment_run)
-            except recovery.RollbackFailedError as error:
-                if str(error) not in experiment_run.problems:
-                    experiment_run.problems.append(str(error))
-            except Exception as error:
-                raise_if_crash(error)
-                logger.exception("ending the experiment")
-                experiment_run.problems.append(f"{type(error).__name__}: {error}")
-        progress.report("evaluating")
-        conclusion = _annotated(collect(experiment_run), experiment_run)
+    block = MeasuredBlock(experiment_run)
+    with block.opened():
+        block.prepare()
+        block.start()
+        block.wait_for_recovery()
+    conclusion = block.conclusion()
     built_in = catalogue.is_built_in(fault)  # the actions of a user's own file may not be repeatable
     record = conclusion.record
     return conclusion, built_in and experiment_run.recovered and not record.problems and record.stop is None
-
-
-def _annotated(conclusion: Conclusion, experiment_run: ExperimentRun) -> Conclusion:
-    """Annotate the fault in Grafana if that is configured, and note whether it worked."""
-    config = experiment_run.profile.grafana.with_url(experiment_run.settings.grafana_url)
-    if config.url and (check := grafana.annotate(config, conclusion.result(), experiment_run.context.cluster)):
-        return conclusion.with_note(check)
-    return conclusion
-
-
-@contextmanager
-def _cleaned_up_if_aborted(experiment_run: ExperimentRun) -> Iterator[None]:
-    """Roll everything back before passing on what ends the caller, such as `SystemExit` or a test's timeout."""
-    try:
-        yield
-    except BaseException:
-        teardown.clean_up(experiment_run)
-        raise
-
-
-def _disrupt(experiment_run: ExperimentRun) -> None:
-    """Inject, verify and observe the fault, until the cluster has recovered or a stop condition triggers."""
-
-    def disrupt() -> None:
-        injection.inject(experiment_run)
-        injection.prove(experiment_run)
-        recovery.observe(experiment_run)
-        edge_faults.finish(experiment_run)
-
-    conditions = stop_conditions.configured(experiment_run)
-    stop_conditions.require_clear(conditions)
-    experiment_run.monitor.run(conditions, disrupt)
-    if experiment_run.monitor.trigger is not None:
-        experiment_run.cut_short = True
-        progress.report(f"stop condition: {experiment_run.monitor.trigger.message}")

@@ -12,6 +12,8 @@ import msgspec
 from evenkeel.base.crash import raise_if_crash, reporting_crashes
 from evenkeel.chaos.checks.audits import Audits, for_cluster
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.measuring import preflight
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.run import run as run_one
 from evenkeel.chaos.experiment.steps import consent, injection, preparation
 from evenkeel.chaos.faults import experiment
@@ -115,6 +117,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault) -> Plan:
     try:
         with reporting_crashes():
             preparation.check(experiment_run)
+            preflight.check(experiment_run, Measurement())
     except preparation.NotStartedError as error:
         refusals.append(str(error))
     if not experiment_run.not_applicable and not preparation.beyond_namespace(experiment_run.context, fault):

@@ -18,6 +18,7 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.leases import Election, ElectionPoller
 from evenkeel.chaos.history.poll_history import NEVER, PollHistory
@@ -124,6 +125,12 @@ class Observer:
             )
             self._threads.append(thread)
             thread.start()
+
+    def wait_for_first_polls(self) -> None:
+        """Wait until each poller has read its objects once, or has failed to."""
+        for _ in attempts(POLL_TIMEOUT_S * 3, every_s=0.02):
+            if all(history.succeeded or history.failed for history in self._histories.values()):
+                return
 
     def stop(self) -> None:
         """Stop polling, and wait for the threads to finish."""

@@ -147,8 +147,8 @@ class LoadContext:
         settings = replace(self.settings, app=f"{self.namespace}/{deployment}")
         try:
             with run.injected(experiment, settings, fault, self.safety) as injection:
-                self.mark("acted", f"{fault.id} {fault.title}: {injection.victim.name}", at=injection.injected)
-                if not all(locust.is_sending_at(injection.injected) for locust in self.traffic.values()):
+                self.mark("acted", f"{fault.id} {fault.title}: {injection.victim.name}", at=injection.times.injected)
+                if not all(locust.is_sending_at(injection.times.injected) for locust in self.traffic.values()):
                     raise LoadTestError(
                         f"{fault.id} was injected after the traffic had ended, because the steps before it were slow; "
                         "run the load test again"
@@ -156,7 +156,7 @@ class LoadContext:
                 yield
         except NotStartedError as error:
             raise LoadTestError(f"{fault.id}: {error}") from error
-        if injection.journal_entry is not None:
+        if injection.injection.journal_entry is not None:
             self.mark("acted", f"rolled back: {fault.title}")
 
     def record_rollback(self, entry: Rollback) -> None:

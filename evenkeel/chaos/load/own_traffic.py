@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from evenkeel.base.result.loads import LoadMetric
 from evenkeel.chaos.clients.traffic import locustfile, objectives, outages
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
-from evenkeel.chaos.experiment.experiment_run import Clock
+from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target, outage_text
 from evenkeel.model.impact.outage_limit import ServiceClass, allowed_outage

@@ -242,7 +242,9 @@ def _preflight(
         RefusedError: A preflight check failed.
     """
     refusals = not_permitted(settings, profile, cluster) + preflight.require_permissions(rest, needed)
-    if refusals := refusals or preflight.wait_until_healthy(rest, HEALTH_TIMEOUT_S):
+    if refusals := refusals or preflight.wait_until_healthy(
+        lambda: preflight.ClusterState.read(rest), HEALTH_TIMEOUT_S
+    ):
         raise RefusedError(refusals)
 
 

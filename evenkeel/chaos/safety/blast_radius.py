@@ -44,6 +44,22 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
             return False
         return self.covers_nodes({pod.spec.node_name or "" for pod in pods if pod.metadata.uid not in self.uids})
 
+    def includes(self, pod: Pod) -> bool:
+        """Return whether `pod` is one of those that the fault may hit."""
+        return pod.metadata.uid in self.uids or pod.spec.node_name in self.nodes
+
+    def covers_with(self, others: Sequence[Footprint], pods: Sequence[Pod]) -> bool:
+        """Return whether all of `pods` can be unavailable at once while the faults with the `others` are in place.
+
+        No budget counts where several faults hit the pods: it takes a pod for healthy as long as that is Ready.
+        """
+        overlapping = [other for other in others if any(map(other.includes, pods))]
+        if not overlapping or not any(map(self.includes, pods)):
+            return self.covers(pods)
+        together = [self, *overlapping]
+        most = sum(min(each.max_pods, sum(map(each.includes, pods))) for each in together)
+        return most >= len(pods) and all(any(each.includes(pod) for each in together) for pod in pods)
+
     def covers_nodes(self, names: Collection[str]) -> bool:
         """Return whether all of the named nodes can be hit at once."""
         return len(names) <= self.max_nodes and all(name in self.nodes for name in names)
@@ -62,7 +78,9 @@ class AffectedService(msgspec.Struct, frozen=True, order=True):
         return f"{self.kind} {self.namespace}/{self.name} ({count})"
 
 
-def read_affected(rest: Rest, footprints: Sequence[Footprint], *, confined: bool = False) -> list[AffectedService]:
+def read_affected(
+    rest: Rest, footprints: Sequence[Footprint], others: Sequence[Footprint] = (), *, confined: bool = False
+) -> list[AffectedService]:
     """Return the services of a live cluster that any one of `footprints` covers, sorted by namespace and name.
 
     A Service without a selector can point to pods of another namespace. It is found unless the run is `confined` to
@@ -75,7 +93,7 @@ def read_affected(rest: Rest, footprints: Sequence[Footprint], *, confined: bool
     for namespace in {footprint.namespace for footprint in footprints}:
         pods_path = resource_path("pods", namespace) if namespace else "/api/v1/pods"
         pods = rest.items(pods_path, Pod, timeout_s=LIST_TIMEOUT_S)
-        services.update(affected(footprints, pods, _read_slices(rest, namespace, confined)))
+        services.update(affected(footprints, pods, _read_slices(rest, namespace, confined), others))
     return sorted(services)
 
 
@@ -91,11 +109,15 @@ def _read_slices(rest: Rest, namespace: str, confined: bool) -> list[EndpointSli
 
 
 def affected(
-    footprints: Sequence[Footprint], pods: Iterable[Pod], slices: Iterable[EndpointSlice]
+    footprints: Sequence[Footprint],
+    pods: Iterable[Pod],
+    slices: Iterable[EndpointSlice],
+    others: Sequence[Footprint] = (),
 ) -> list[AffectedService]:
     """Return the services whose Ready pods, or those of one of its ports, are all covered by one of `footprints`.
 
-    A service that has no Ready pod now is left out, because the fault takes nothing from it.
+    A service that has no Ready pod now is left out, because the fault takes nothing from it. `others` are the
+    footprints of the faults that are in place at the same time.
     """
     ready = [pod for pod in pods if pod.ready]
     groups = _pods_by_service_port(ready, slices)
@@ -104,7 +126,11 @@ def affected(
     for workload, members in _pods_by_workload(ready).items():
         if frozenset(pod.metadata.uid for pod in members) not in represented:
             groups.append((workload, members))
-    covered = {key: members for key, members in groups if any(footprint.covers(members) for footprint in footprints)}
+    covered = {
+        key: members
+        for key, members in groups
+        if any(footprint.covers_with(others, members) for footprint in footprints)
+    }
     return sorted(AffectedService(*key, tuple(sorted(pod.name for pod in members))) for key, members in covered.items())
 
 

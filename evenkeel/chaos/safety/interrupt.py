@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import signal
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from types import FrameType
 
@@ -51,13 +51,15 @@ def describe(error: BaseException) -> str:
 
 
 @contextmanager
-def graceful_shutdown() -> Iterator[None]:
+def graceful_shutdown() -> Iterator[Sequence[str]]:
     """Raise `Interrupted` on the first SIGINT or SIGTERM, and ignore later ones so that the rollback can finish.
 
-    A signal that was already ignored, as in a shell's background job, stays ignored.
+    A signal that was already ignored, as in a shell's background job, stays ignored. The yielded list gets the name of
+    the signal.
     """
+    received: list[str] = []
     if threading.current_thread() is not threading.main_thread():
-        yield  # only the main thread gets signals
+        yield received  # only the main thread gets signals
         return
     handled = (signal.SIGINT, signal.SIGTERM)
     previous = {number: signal.getsignal(number) for number in handled}
@@ -66,13 +68,14 @@ def graceful_shutdown() -> Iterator[None]:
         for signum in handled:
             if previous[signum] is not signal.SIG_IGN:
                 signal.signal(signum, lambda *_: None)
-        raise Interrupted(signal.Signals(number).name)
+        received.append(signal.Signals(number).name)
+        raise Interrupted(received[0])
 
     for signum in handled:
         if previous[signum] is not signal.SIG_IGN:
             signal.signal(signum, handle)
     try:
-        yield
+        yield received
     finally:
         for signum, handler in previous.items():
             signal.signal(signum, handler if handler is not None else signal.SIG_DFL)

@@ -18,6 +18,7 @@ import msgspec
 STOP_SIGNAL = signal.SIGURG  # ignored by default, so a late one is harmless; Chaos Toolkit uses SIGUSR1 and SIGUSR2
 POLL_S = 0.5
 SIGNAL_RESEND_INTERVAL_S = 0.05
+GRACE_PERIOD_S = 1.0  # for the interrupted code to reach its rollback
 
 
 class Condition(msgspec.Struct, frozen=True):
@@ -53,60 +54,85 @@ def evaluate(condition: Condition) -> Trigger | None:
 
 
 class Monitor:
-    """Watches the stop conditions of one experiment. `trigger` is the first one that triggered."""
+    """Watches the stop conditions of a block and of those within it. `trigger` is the first one that triggered."""
 
     def __init__(self) -> None:
         self.trigger: Trigger | None = None
-        self._changes: list[None] = []  # one entry for each change in flight; a signal handler cannot take a lock
-        self._armed = False
+        # These lists are counters, because a signal handler cannot take a lock.
+        self._watches: list[None] = []
+        self._protected: list[None] = []
+        self._may_interrupt = False
+        self._cancelled = False
 
-    def run(self, conditions: Sequence[Condition], work: Callable[[], None]) -> None:
-        """Call `work`, and end it early if a condition triggers.
-
-        Outside the main thread, which alone receives signals, `work` ends at its next call of `check`.
-        """
-        interruptible = bool(conditions) and threading.current_thread() is threading.main_thread()
-        previous = signal.signal(STOP_SIGNAL, self._interrupt) if interruptible else None
+    @contextmanager
+    def interrupting(self) -> Iterator[None]:
+        """Raise `Stopped` in this thread when a condition triggers, if it is the main one. Others must call `check`."""
+        if threading.current_thread() is not threading.main_thread():
+            yield
+            return
+        previous = signal.signal(STOP_SIGNAL, self._interrupt)
+        self._may_interrupt = True
         try:
-            try:
-                self._armed = True
-                for condition in conditions:  # one thread each, so that a slow query delays no other condition
-                    threading.Thread(target=self._watch, args=(condition, interruptible), daemon=True).start()
-                work()
-            finally:
-                self._armed = False
-        except Stopped:
-            pass
+            yield
         finally:
-            if interruptible:
-                signal.signal(STOP_SIGNAL, previous or signal.SIG_DFL)
+            self._may_interrupt = False
+            signal.signal(STOP_SIGNAL, previous or signal.SIG_DFL)
+
+    @contextmanager
+    def watching(self, conditions: Sequence[Condition], roll_back: Callable[[], None]) -> Iterator[None]:
+        """Evaluate `conditions` repeatedly. If the watch outlasts a trigger, another thread calls `roll_back`."""
+        ended = threading.Event()
+        self._watches.append(None)
+        try:
+            for condition in conditions:  # one thread each, so that a slow query delays no other condition
+                threading.Thread(target=self._watch, args=(condition, ended, roll_back), daemon=True).start()
+            yield
+        finally:
+            self._watches.pop()
+            ended.set()
+
+    def cancel(self) -> None:
+        """Make `check` raise although no condition has triggered."""
+        self._cancelled = True
 
     def check(self) -> None:
         """Raise `Stopped` if a condition has triggered."""
-        if self.trigger is not None:
-            raise Stopped(self.trigger.message)
+        if self.trigger is not None or self._cancelled:
+            raise Stopped(self.trigger.message if self.trigger else "cancelled")
+
+    @contextmanager
+    def uninterrupted(self) -> Iterator[None]:
+        """Delay the interruption by a stop condition."""
+        self._protected.append(None)
+        try:
+            yield
+        finally:
+            self._protected.pop()
 
     @contextmanager
     def change(self) -> Iterator[None]:
         """Protect one change of the cluster from interruption. No change starts after a condition has triggered."""
-        self._changes.append(None)
-        try:
+        with self.uninterrupted():
             self.check()
             yield
-        finally:
-            self._changes.pop()
 
-    def _watch(self, condition: Condition, interruptible: bool) -> None:
-        trigger = None
-        while self._armed and (trigger := evaluate(condition)) is None:
-            time.sleep(POLL_S)
-        if self._armed and self.trigger is None:
-            self.trigger = trigger
-        while self._armed and interruptible:
-            signal.pthread_kill(threading.main_thread().ident or 0, STOP_SIGNAL)
+    def _watch(self, condition: Condition, ended: threading.Event, roll_back: Callable[[], None]) -> None:
+        while (trigger := evaluate(condition)) is None:
+            if ended.wait(POLL_S):
+                return
+        if ended.is_set() or self.trigger is not None:
+            return
+        self.trigger = trigger
+        fallback = threading.Timer(GRACE_PERIOD_S, roll_back)
+        fallback.daemon = True
+        fallback.start()
+        while self._watches:
+            if self._may_interrupt:
+                signal.pthread_kill(threading.main_thread().ident or 0, STOP_SIGNAL)
             time.sleep(SIGNAL_RESEND_INTERVAL_S)
+        fallback.cancel()
 
     def _interrupt(self, *_: object) -> None:
-        if self._armed and self.trigger is not None and not self._changes:
-            self._armed = False  # only once: clean-up on the way out must not be interrupted
+        if self._may_interrupt and self._watches and self.trigger is not None and not self._protected:
+            self._may_interrupt = False  # only once: clean-up on the way out must not be interrupted
             self.check()

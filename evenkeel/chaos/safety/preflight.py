@@ -4,7 +4,8 @@ object, the value seen and what to do next.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
+from typing import TypeVar
 
 import msgspec
 
@@ -18,6 +19,8 @@ from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
 
 CONTROL_PLANE_COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
+
+_NodeOrPod = TypeVar("_NodeOrPod", Node, Pod)
 
 
 class Refusal(msgspec.Struct, frozen=True):
@@ -86,9 +89,27 @@ class ClusterState(msgspec.Struct, kw_only=True):
             control_plane=rest.items("/api/v1/namespaces/kube-system/pods", Pod, {"labelSelector": selector}),
         )
 
+    def without(self, nodes: Collection[str]) -> ClusterState:
+        """Return the state of the other nodes."""
+        return ClusterState(
+            nodes=[node for node in self.nodes if node.name not in nodes],
+            control_plane=[pod for pod in self.control_plane if pod.spec.node_name not in nodes],
+        )
+
+    def with_failed(self, nodes: Collection[str]) -> ClusterState:
+        """Return the state in which `nodes` and their pods are not Ready, which the API shows only after a delay."""
+        return ClusterState(
+            nodes=[_failed(node) if node.name in nodes else node for node in self.nodes],
+            control_plane=[_failed(pod) if pod.spec.node_name in nodes else pod for pod in self.control_plane],
+        )
+
     def component(self, name: str) -> list[Pod]:
         """Return the pods of one control-plane component."""
         return [p for p in self.control_plane if p.labels.get("component") == name]
+
+
+def _failed(item: _NodeOrPod) -> _NodeOrPod:
+    return msgspec.structs.replace(item, status=msgspec.structs.replace(item.status, conditions=[]))
 
 
 def require_healthy(cluster_state: ClusterState) -> list[Refusal]:
@@ -108,14 +129,14 @@ def require_healthy(cluster_state: ClusterState) -> list[Refusal]:
     ]
 
 
-def wait_until_healthy(rest: Rest, timeout_s: float) -> list[Refusal]:
+def wait_until_healthy(read: Callable[[], ClusterState], timeout_s: float) -> list[Refusal]:
     """Wait up to `timeout_s` seconds for a healthy cluster, and return the refusals that remain.
 
     The wait allows for an experiment that has just ended. Raises `RestError` if the cluster can't be read.
     """
     refusals: list[Refusal] = []
     for _ in attempts(timeout_s, every_s=0.5):
-        refusals = require_healthy(ClusterState.read(rest))
+        refusals = require_healthy(read())
         if not refusals:
             break
     return refusals

@@ -80,9 +80,9 @@ class SafetySession:
         self.lease.take()
         lease.refuse_if_overlapping(rest, run_namespace.namespace(self._cluster))
 
-    def clean_up(self, timeout_s: float = ROLLBACK_TIMEOUT_S) -> HealResult:
-        """Roll back the changes of one experiment. The shared namespace and Lease are kept."""
-        result = heal(self.journal, RUNNER_ROLE, timeout_s=timeout_s, keep=self._shared)
+    def clean_up(self, timeout_s: float = ROLLBACK_TIMEOUT_S, keep: frozenset[int] = frozenset()) -> HealResult:
+        """Roll back the changes of one experiment. The shared namespace and Lease stay, and the entries in `keep`."""
+        result = heal(self.journal, RUNNER_ROLE, timeout_s=timeout_s, keep=self._shared | keep)
         if self.lease.taken:
             self.lease.renew()  # audits come next, and a Lease that nobody could renew for a while is a finding
         return result
@@ -118,7 +118,7 @@ def for_cluster(cluster: Cluster) -> SafetySession:
 
     Raises `GuardError`, `JournalError` or `StateError` as `SafetySession` does.
     """
-    key = _key(cluster)
+    key = cluster_key(cluster)
     session = _sessions.get(key) or SafetySession(cluster)
     if not session.guard.alive:  # the watchdog was killed, so start another on the same journal
         session.guard = Guard(session.journal)
@@ -129,7 +129,7 @@ def for_cluster(cluster: Cluster) -> SafetySession:
 
 def end(cluster: Cluster) -> None:
     """Roll back all changes and stop the watchdog, after the last experiment on a cluster."""
-    session = _sessions.pop(_key(cluster), None)
+    session = _sessions.pop(cluster_key(cluster), None)
     if session is not None:
         session.end()
 
@@ -142,7 +142,8 @@ def _stop_watchdogs() -> None:
     _sessions.clear()
 
 
-def _key(cluster: Cluster) -> tuple[str, ...]:
+def cluster_key(cluster: Cluster) -> tuple[str, ...]:
+    """Return a value that is the same each time that a run opens its cluster."""
     reference = cluster.reference()  # it also has what is learned of the nodes later
     return (
         reference["provider"],

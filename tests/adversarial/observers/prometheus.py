@@ -13,7 +13,8 @@ import pytest
 from evenkeel.base import profile as profiles
 from evenkeel.chaos.experiment.conclusion import corroborate
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Check, Corroboration
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.prometheus.client import ClockOffset
@@ -102,12 +103,11 @@ class PrometheusHarness:
             context=SimpleNamespace(cluster=None, nodes=lambda: [node], app_namespace="reference", app_name="web"),
             profile=profiles.load("lab"),
             clock=SimpleNamespace(to_unix_time=lambda monotonic: monotonic + DAY),
-            injected=INJECTED,
-            healthy=HEALTHY,
-            steady_since=INJECTED - 5,
-            probed_until=NEVER,
+            times=FaultTimes(injected=INJECTED, healthy=HEALTHY),
         )
-        corroboration, checks = corroborate.corroborate(cast("ExperimentRun", run), [])
+        corroboration, checks = corroborate.corroborate(
+            cast("ExperimentRun", run), Measurement(steady_since=INJECTED - 5), []
+        )
         return corroboration, next(check for check in checks if check.name == corroborate.RECOVERY_CHECK)
 
     def assert_rejected(self, reason: str) -> None:

@@ -11,6 +11,7 @@ from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.cluster.several_at_once import ROLLING_TARGET, SeveralAtOnce
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.observer import NODES, Change
 from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.result import Check
@@ -27,8 +28,7 @@ def rolling_reboot_check(*poll_times: float, changes: Any = ()) -> Check:
         observer=SimpleNamespace(
             until=50.0, kinds=[NODES], poll_history=lambda kind: PollHistory(kind=kind, succeeded=list(poll_times))
         ),
-        injected=10.0,
-        rollback_started=40.0,
+        times=FaultTimes(injected=10.0, rollback_started=40.0),
     )
     [check] = observations.fault_checks(cast("ExperimentRun", run))
     return check

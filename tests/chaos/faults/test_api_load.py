@@ -10,6 +10,7 @@ import pytest
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import probing
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.files.custom import Custom
@@ -28,7 +29,7 @@ def is_about_the_control_plane(fault_id: str, target: str) -> bool:
 
 def api_probes_per_second(settings: Settings, fault_id: str, target: str) -> float:
     experiment, fault = runner.find_experiment(fault_id, target)
-    probed = probing.targets(preparation.open_run(experiment, settings, fault))
+    probed = probing.targets(preparation.open_run(experiment, settings, fault), Measurement())
     return sum(1 / each.interval_s for each in probed if each.kind.startswith("api-"))
 
 

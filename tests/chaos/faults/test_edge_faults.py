@@ -15,8 +15,10 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.conclusion import dependencies
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps import consent, injection, preparation
 from evenkeel.chaos.faults.victim import NoVictimError
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Result, Target, Verdict
 from evenkeel.kube.clusters.nodes.pod_filter import Destination
 from tests.chaos.fake_api import PODS, FakeApi
@@ -103,14 +105,14 @@ class _Recorded:
 
 
 def concluded(run: ExperimentRun, caller: Caller, *traffic: Target, **observed: Any) -> Result:
-    run.steady_since, run.injected, run.injection_finished, run.connections_reset = -3, 0, 0, 12
-    run.rollback_started, run.rollback_finished, run.probed_until = 15, 15, 50
-    run.prober = _Recorded(caller)  # type: ignore[assignment]
-    run.edge_observations = [EdgeObservation(**{"hit_packets": 9, "reconnected": True} | observed)] * len(
+    measurement = Measurement(steady_since=-3, connections_reset=12, probed_until=50)
+    run.times = FaultTimes(injected=0, injection_finished=0, rollback_started=15, rollback_finished=15)
+    measurement.prober = _Recorded(caller)  # type: ignore[assignment]
+    measurement.edge_observations = [EdgeObservation(**{"hit_packets": 9, "reconnected": True} | observed)] * len(
         run.victim.edges
     )
     result = Result(name="dependency-block", verdict=Verdict.UNKNOWN, targets=list(traffic))
-    dependencies.add_outcomes(run, result)
+    dependencies.add_outcomes(run, measurement, result)
     return result
 
 

@@ -18,6 +18,8 @@ from evenkeel.base.result.matrix import Cell, Dependency, Effect, Matrix, Row, S
 from evenkeel.chaos.clients.prober.config import Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
 from tests.chaos.prober.local_server import LocalServer
 from tests.lab.waiting import wait
@@ -163,11 +165,14 @@ def test_the_result_is_unknown_if_the_fault_is_unproven_or_probes_are_missing(
         if killed:
             os.kill(prober.pid, signal.SIGKILL)
         run: Any = SimpleNamespace(
-            active_prober=prober, clock=clock, injected=now, proven=now if proven else NEVER, problems=[]
+            clock=clock, times=FaultTimes(injected=now, proven=now if proven else NEVER), problems=[]
         )
         fault: Any = SimpleNamespace(held=set(), namespace="shop")
         lost = runner.finish_measurement(
-            run, fault, ScenarioRun(loss=Scenario.NODE, what="Node a", rows={"web": "shop/web"})
+            run,
+            Measurement(prober=prober),
+            fault,
+            ScenarioRun(loss=Scenario.NODE, what="Node a", rows={"web": "shop/web"}),
         )
         observed = evaluation.measure_impacts(lost, tmp_path)["shop/web"]
     assert observed.effect is Effect.UNKNOWN

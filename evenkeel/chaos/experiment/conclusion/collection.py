@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.chaos.checks import leaders, starvation
 from evenkeel.chaos.checks.record import ExperimentRecord, Stop
@@ -14,6 +16,7 @@ from evenkeel.chaos.experiment.conclusion.corroborate import corroborate
 from evenkeel.chaos.experiment.conclusion.probe_results import recording_problems, targets
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.experiment.measuring import own_traffic
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.preparation import needs_cluster
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
 from evenkeel.chaos.history.poll_history import NEVER
@@ -22,9 +25,33 @@ from evenkeel.chaos.result import NOT_APPLICABLE, UNKNOWN, Check, Phase, Proof, 
 PHASE_ORDER = ("detected", "acted", "recovered")
 
 
-def collect(run: ExperimentRun) -> Conclusion:
-    """Return what a finished run has measured. Call this once: what it finds missing is added to `run.problems`."""
+def of_block(run: ExperimentRun, *, needs_probes: bool = False) -> Conclusion:
+    """Return what a finished block has shown without its clients. If it `needs_probes`, it can't pass."""
+    result = _describe(run)
+    if run.times.injected < NEVER:
+        result.phases = _in_order(observations.phases(run))
+    record = _record(run, result)
+    return Conclusion(result, replace(record, needs_limit=needs_probes, healthy=record.healthy or run.is_nested))
 
+
+def collect(run: ExperimentRun, measurement: Measurement) -> Conclusion:
+    """Return what a finished run has measured. Call this once: what it finds missing is added to `run.problems`."""
+    result = _describe(run)
+    if run.times.injected < NEVER:
+        _add_measurements(run, measurement, result)
+        if contention := starvation.contention(measurement.cpu_usage):
+            starvation.account_for(result, contention)
+        dependencies.add_outcomes(run, measurement, result)
+    unmeasured = _unmeasured(run, result) if run.settings.must_survive else ()
+    return Conclusion(result, replace(_record(run, result), unmeasured=unmeasured))
+
+
+def _in_order(phases: list[Phase]) -> list[Phase]:
+    """Phases from the same poll are sorted in causal order."""
+    return sorted(phases, key=lambda phase: (phase.since_injection_s, PHASE_ORDER.index(phase.kind)))
+
+
+def _describe(run: ExperimentRun) -> Result:
     def text(at: float) -> str | None:
         return None if at == NEVER else run.clock.format_timestamp(at)
 
@@ -37,40 +64,39 @@ def collect(run: ExperimentRun) -> Conclusion:
         driver=run.context.cluster.provider if run.fault.requirements.capabilities else "any",
         application=run.context.app,
         verdict=UNKNOWN,  # `Conclusion.result` has the verdict
-        proof=Proof(what=", ".join(run.before), before=run.before, after=run.after, proven=run.proven < NEVER),
-        started=text(run.started),
-        injected=text(run.injected),
-        proven=text(run.proven),
-        healed=text(run.rollback_finished),
-        healthy=text(run.healthy),
+        proof=Proof(
+            what=", ".join(run.injection.before),
+            before=run.injection.before,
+            after=run.injection.after,
+            proven=run.times.proven < NEVER,
+        ),
+        started=text(run.times.started),
+        injected=text(run.times.injected),
+        proven=text(run.times.proven),
+        healed=text(run.times.rollback_finished),
+        healthy=text(run.times.healthy),
         finished=text(run.clock.now()),
         checks=list(run.checks),
-        blast_radius=run.blast_radius,
-        hit=run.hit,
+        blast_radius=run.injection.blast_radius,
+        hit=run.injection.hit,
     )
     if run.refusals and needs_cluster(run.context, run.fault):
         result.reason_code = ReasonCode.NEEDS_CLUSTER
-    if run.injected < NEVER:
-        _add_measurements(run, result)
-        if contention := starvation.contention(run.cpu_usage):
-            starvation.account_for(result, contention)
-        dependencies.add_outcomes(run, result)
-    return Conclusion(result, _record(run, result))
+    return result
 
 
 def _record(run: ExperimentRun, measured: Result) -> ExperimentRecord:
-    injected = run.injected < NEVER
+    injected = run.times.injected < NEVER
     return ExperimentRecord(
         not_applicable=run.not_applicable,
         refusals=tuple(run.refusals),
         problems=tuple(run.problems),
         injected=injected,
         proven=measured.proof.proven,
-        healthy=run.healthy < NEVER,
+        healthy=run.times.healthy < NEVER,
         interrupted=run.interrupted,
-        lost_access=injected and bool(access.describe_lapse(run.context.rest, run.injected)),
+        lost_access=injected and bool(access.describe_lapse(run.context.rest, run.times.injected)),
         hit_unprobed=bool(measured.unprobed) and _hit_application(run),
-        unmeasured=_unmeasured(run, measured) if run.settings.must_survive else (),
         starvation=measured.starvation,
         stop=_stop(run),
         targets=tuple(measured.targets),
@@ -87,46 +113,49 @@ def _unmeasured(run: ExperimentRun, measured: Result) -> tuple[str, ...]:
 
 
 def _stop(run: ExperimentRun) -> Stop | None:
-    trigger = run.monitor.trigger
+    trigger = run.trigger
     if trigger is None:
         return None
-    since_injection_s = trigger.at - run.injected if run.injected <= trigger.at else None
+    since_injection_s = trigger.at - run.times.injected if run.times.injected <= trigger.at else None
     return Stop(message=trigger.message, met=trigger.met, since_injection_s=since_injection_s)
 
 
-def _add_measurements(run: ExperimentRun, result: Result) -> None:
+def _add_measurements(run: ExperimentRun, measurement: Measurement, result: Result) -> None:
     """Add the phases, checks, targets and leaders to the result."""
-    if lapse := access.describe_lapse(run.context.rest, run.injected):
+    if lapse := access.describe_lapse(run.context.rest, run.times.injected):
         run.problems.insert(0, lapse)
         run.cut_short = True  # a step that was not seen may have happened meanwhile
-    result.checks += [*observations.checks(run), *in_cluster.coverage_checks(run)]
+    result.checks += [*observations.checks(run), *in_cluster.coverage_checks(run, measurement)]
     try:
-        recording = run.active_prober.recording()
-        result.targets = [*targets(run, recording, run.samples_path), *in_cluster.targets(run)]
-        run.problems += recording_problems(run, recording)
-        _coverage(run, result)
+        recording = measurement.active_prober.recording()
+        result.targets = [
+            *targets(run, measurement, recording, run.samples_path),
+            *in_cluster.targets(run, measurement),
+        ]
+        run.problems += recording_problems(measurement, recording)
+        _coverage(run, measurement, result)
     except (OSError, SamplesError) as error:
         run.problems.append(f"not measured: {error}")
-    own_traffic.add_results(run, result)
-    # Phases from the same poll are sorted in causal order.
-    phases = [*observations.phases(run), *_recovery_phases(run, result)]
-    result.phases = sorted(phases, key=lambda phase: (phase.since_injection_s, PHASE_ORDER.index(phase.kind)))
-    result.corroboration, prometheus_checks = corroborate(run, result.targets)
+    own_traffic.add_results(run, measurement, result)
+    result.phases = _in_order([*observations.phases(run), *_recovery_phases(run, result)])
+    result.corroboration, prometheus_checks = corroborate(run, measurement, result.targets)
     result.checks += prometheus_checks
     if by_type(run.fault.checks, SingleLeader):
-        result.leaders = leaders.from_leases(run.observer.elections, run.injected, run.clock.to_unix_time)
-        result.leaders += leaders.from_etcd(*run.etcd_leadership, result.corroboration.observations)
+        result.leaders = leaders.from_leases(run.observer.elections, run.times.injected, run.clock.to_unix_time)
+        result.leaders += leaders.from_etcd(*measurement.etcd_leadership, result.corroboration.observations)
 
 
-def _coverage(run: ExperimentRun, result: Result) -> None:
+def _coverage(run: ExperimentRun, measurement: Measurement, result: Result) -> None:
     """Record which applications were not probed, and which of the policy's probes have no result."""
     reached = {target.application for target in result.targets if target.requests}
     result.unprobed = [str(app) for app in run.context.applications if str(app) not in reached]
     measured = {target.name for target in result.targets}
-    if missing := [target.name for target in run.profile_probes.inside if target.name not in measured]:
+    if missing := [target.name for target in measurement.profile_probes.inside if target.name not in measured]:
         run.problems.append(f"{', '.join(missing)}: not measured, because the fault hit the node of every client")
-    if run.profile_probes.unmatched_services:
-        message = f"not sent to {', '.join(run.profile_probes.unmatched_services)}: --app names no workload behind it"
+    if measurement.profile_probes.unmatched_services:
+        message = (
+            f"not sent to {', '.join(measurement.profile_probes.unmatched_services)}: --app names no workload behind it"
+        )
         result.checks.append(Check(name="probes", verdict=NOT_APPLICABLE, message=message, affects_verdict=False))
 
 
@@ -139,14 +168,14 @@ def _recovery_phases(run: ExperimentRun, result: Result) -> list[Phase]:
             if target.partial_outage_s:
                 end = target.outage_windows[-1].end
             if any(hole.end == end for hole in target.probe_gaps) and access.describe_lapse(
-                run.context.rest, run.injected
+                run.context.rest, run.times.injected
             ):
                 continue  # nobody saw when, or whether, it recovered
             phases.append(
                 Phase(
                     kind="recovered",
                     at=end,
-                    since_injection_s=round(parse_timestamp(end) - run.clock.to_unix_time(run.injected), 3),
+                    since_injection_s=round(parse_timestamp(end) - run.clock.to_unix_time(run.times.injected), 3),
                     event="answers-again",
                     subject=target.name,
                     what=f"{target.name} responds again",

@@ -12,6 +12,7 @@ from evenkeel.chaos.checks.corroboration import errors, recovered, reliability
 from evenkeel.chaos.checks.corroboration.query_period import QueryPeriod
 from evenkeel.chaos.context.monitoring import named_url, prometheus_for
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import (
     FAIL,
@@ -38,7 +39,9 @@ class UnusableMetricsError(PrometheusError):
     """Prometheus responds, but its data can't be attributed to this experiment."""
 
 
-def corroborate(run: ExperimentRun, measured: Sequence[Target]) -> tuple[Corroboration, list[Check]]:
+def corroborate(
+    run: ExperimentRun, measurement: Measurement, measured: Sequence[Target]
+) -> tuple[Corroboration, list[Check]]:
     """Return what Prometheus recorded, and the checks on it.
 
     If it can't be queried, the check is `unknown`. That counts for the verdict if the user named this Prometheus.
@@ -49,7 +52,7 @@ def corroborate(run: ExperimentRun, measured: Sequence[Target]) -> tuple[Corrobo
         if prometheus is None:
             return Corroboration(reason="no Prometheus is known; name one with --prometheus-url"), []
         address = prometheus.address
-        statements = _query(run, prometheus)
+        statements = _query(run, measurement, prometheus)
     except PrometheusError as error:
         logger.warning("not corroborated: %s", error)
         responded = isinstance(error, UnusableMetricsError)
@@ -61,7 +64,7 @@ def corroborate(run: ExperimentRun, measured: Sequence[Target]) -> tuple[Corrobo
         )
         return Corroboration(source=address, reason=str(error)), [check]
     kinds = {errors.name(rule): rule.target for rule in run.profile.corroboration.errors}
-    healthy = None if run.healthy == NEVER else run.healthy - run.injected
+    healthy = None if run.times.healthy == NEVER else run.times.healthy - run.times.injected
     checks = [recovery(statements), agreement(statements, kinds, measured, healthy)]
     return Corroboration(source=address, observations=statements), checks
 
@@ -127,7 +130,7 @@ def agreement(
     return Check(name=AGREEMENT_CHECK, verdict=verdict, message=message, affects_verdict=False)
 
 
-def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObservation]:
+def _query(run: ExperimentRun, measurement: Measurement, prometheus: Prometheus) -> list[PrometheusObservation]:
     """Query Prometheus two scrapes after the recovery, and retry while samples are missing or show no recovery.
 
     Raises:
@@ -143,14 +146,14 @@ def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObserva
         raise UnusableMetricsError(
             f"can't check whether Prometheus at {prometheus.address} monitors this cluster: {error}"
         ) from error
-    period = _query_period(run, prometheus, first)
+    period = _query_period(run, measurement, prometheus, first)
     interval_s = scrape_interval(period.up_series) or 0.0
     scraped_again = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
     time.sleep(min(max(reliability.MIN_CLOCK_COMPARISON_GAP_S, scraped_again), MAX_SCRAPE_WAIT_S))
     while True:
         clock = prometheus.clock()
         clock_step_s = time.time() - run.clock.to_unix_time(time.monotonic())
-        period = _query_period(run, prometheus, clock)
+        period = _query_period(run, measurement, prometheus, clock)
         problem = reliability.clock_problem(first, clock, clock_step_s) or reliability.target_problem(
             period.up_series, nodes
         )
@@ -172,18 +175,20 @@ def _query(run: ExperimentRun, prometheus: Prometheus) -> list[PrometheusObserva
         time.sleep(max(1.0, min(interval_s, 5.0)))
 
 
-def _query_period(run: ExperimentRun, prometheus: Prometheus, clock: ClockOffset) -> QueryPeriod:
+def _query_period(
+    run: ExperimentRun, measurement: Measurement, prometheus: Prometheus, clock: ClockOffset
+) -> QueryPeriod:
     def prometheus_time(monotonic: float) -> float:
         return run.clock.to_unix_time(monotonic) + clock.ahead_s
 
     now = time.time() + clock.ahead_s
     period = QueryPeriod(
         prometheus=prometheus,
-        injected=prometheus_time(run.injected),
-        healthy=None if run.healthy == NEVER else prometheus_time(run.healthy),
+        injected=prometheus_time(run.times.injected),
+        healthy=None if run.times.healthy == NEVER else prometheus_time(run.times.healthy),
         now=now,
-        baseline_start=prometheus_time(run.steady_since),
-        probed_until=min(now, prometheus_time(run.probed_until)),
+        baseline_start=prometheus_time(measurement.steady_since),
+        probed_until=min(now, prometheus_time(measurement.probed_until)),
         clock_error_s=clock.error_s,
         namespace=run.context.app_namespace,
         app=run.context.app_name,

@@ -16,6 +16,7 @@ from evenkeel.chaos.clients.prober.sample import Recording, SamplesError
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.network.edge_filters import evidence_name
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target
@@ -34,18 +35,18 @@ RECOVERY_TEXTS = {
 }
 
 
-def add_outcomes(run: ExperimentRun, result: Result) -> None:
+def add_outcomes(run: ExperimentRun, measurement: Measurement, result: Result) -> None:
     """Add the outcome and the check of each edge to the result, if the fault was one on edges."""
     edges = run.victim.edges
     if not edges:
         return
-    recordings = [client.recording() for client in run.clients]
+    recordings = [client.recording() for client in measurement.clients]
     try:
-        recordings.append(run.active_prober.recording())
+        recordings.append(measurement.active_prober.recording())
     except (OSError, SamplesError):  # the verdict says so; a part of the probes must not stand for all
         recordings = []
-    observations = run.edge_observations or [
-        EdgeObservation(hit_packets=run.after.get(evidence_name(edge), 0), leak=ENDED_EARLY) for edge in edges
+    observations = measurement.edge_observations or [
+        EdgeObservation(hit_packets=run.injection.after.get(evidence_name(edge), 0), leak=ENDED_EARLY) for edge in edges
     ]
     hit = [edge for edge, observation in zip(edges, observations, strict=True) if observation.hit_packets]
     disturbed = [
@@ -54,7 +55,9 @@ def add_outcomes(run: ExperimentRun, result: Result) -> None:
         if not matches_any_glob(target.name, run.profile.traffic.observe_only)
     ]
     for edge, observation in zip(edges, observations, strict=True):
-        outcome = _outcome(run, edge, observation, _series(recordings, edge), starved=bool(result.starvation))
+        outcome = _outcome(
+            run, measurement, edge, observation, _series(recordings, edge), starved=bool(result.starvation)
+        )
         if disturbed and outcome.response.strength is Strength.SOFT:
             outcome = _contradicted(outcome, disturbed, is_only_cause=len(hit) == 1 and not result.starvation)
         failed = outcome.response is Response.HANGS or outcome.recovers is Recovery.NO
@@ -100,9 +103,15 @@ def _series(recordings: Sequence[Recording], edge: ResolvedEdge) -> list[Series]
 
 
 def _outcome(
-    run: ExperimentRun, edge: ResolvedEdge, observation: EdgeObservation, series: Sequence[Series], *, starved: bool
+    run: ExperimentRun,
+    measurement: Measurement,
+    edge: ResolvedEdge,
+    observation: EdgeObservation,
+    series: Sequence[Series],
+    *,
+    starved: bool,
 ) -> DependencyOutcome:
-    lasted = run.injection_finished < NEVER and not run.cut_short
+    lasted = run.times.injection_finished < NEVER and not run.cut_short
     outcome = DependencyOutcome(
         caller=str(edge.caller),
         dependency=str(edge.dependency),
@@ -117,19 +126,19 @@ def _outcome(
     if not observation.hit_packets:
         return outcome
     periods = Periods(
-        baseline=run.steady_since,
-        injected=run.injected,
-        in_place=run.injection_finished,
-        released=run.connections_reset,
-        ended=run.rollback_started,
+        baseline=measurement.steady_since,
+        injected=run.times.injected,
+        in_place=run.times.injection_finished,
+        released=measurement.connections_reset,
+        ended=run.times.rollback_started,
     )
     response, evidence = caller_behavior.response(series, periods, starved=starved)
-    unsent = {probe.name for probe in run.profile_probes.inside if probe.application == outcome.caller}
+    unsent = {probe.name for probe in measurement.profile_probes.inside if probe.application == outcome.caller}
     unsent -= {each.target.name for each in series}
     if response.strength is Strength.SOFT and (observation.leak or unsent):
         response = Response.UNKNOWN
         evidence = f"no request failed, but {observation.leak or 'not every probe was sent'}"
-    recovers, detail = _recovery(run, observation, series, response)
+    recovers, detail = _recovery(run, measurement, observation, series, response)
     remedies = [SET_TIMEOUT] if response is Response.HANGS else []
     if recovers is Recovery.NO:
         caller = edge.caller
@@ -140,14 +149,21 @@ def _outcome(
 
 
 def _recovery(
-    run: ExperimentRun, observation: EdgeObservation, series: Sequence[Series], response: Response
+    run: ExperimentRun,
+    measurement: Measurement,
+    observation: EdgeObservation,
+    series: Sequence[Series],
+    response: Response,
 ) -> tuple[Recovery, str]:
     """Return the recovery and its evidence. Probes that succeed count only if the connections were really broken."""
-    waited = run.probed_until - run.rollback_finished >= run.experiment.healthy_within_s and run.healthy == NEVER
-    recovers, detail = caller_behavior.recovery(series, run.rollback_finished, waited=waited)
+    waited = (
+        measurement.probed_until - run.times.rollback_finished >= run.experiment.healthy_within_s
+        and run.times.healthy == NEVER
+    )
+    recovers, detail = caller_behavior.recovery(series, run.times.rollback_finished, waited=waited)
     if recovers is not Recovery.YES:
         return recovers, detail
-    if not run.edge_observations:
+    if not measurement.edge_observations:
         return Recovery.UNKNOWN, "its connections were not reset"
     if observation.surviving_connections:
         return Recovery.UNKNOWN, "a connection survived, because the node's kernel lacks CONFIG_INET_DIAG_DESTROY"

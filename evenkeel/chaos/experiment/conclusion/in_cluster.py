@@ -9,22 +9,23 @@ import msgspec
 from evenkeel.chaos.experiment.conclusion import probe_results
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.clients import affected_nodes
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
 
 CHECK_NAME = "clients-inside"
 
 
-def targets(run: ExperimentRun) -> list[Target]:
+def targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
     """Return the worst result for each target among all clients.
 
     Clients on a node that the fault affected are ignored: their own isolation is not an outage of the service.
     """
     affected = affected_nodes(run.fault, run.victim)
     by_name: dict[str, list[Target]] = {}
-    for client in run.clients:
+    for client in measurement.clients:
         if client.node in affected:
             continue
-        for target in probe_results.targets(run, client.recording(), client.file):
+        for target in probe_results.targets(run, measurement, client.recording(), client.file):
             by_name.setdefault(target.name, []).append(mark_incomplete(target, client.node, client.log_problem))
     return [worst_result(results) for results in by_name.values()]
 
@@ -47,12 +48,12 @@ def worst_result(results: Sequence[Target]) -> Target:
     return max(alarming or results, key=lambda target: (order.index(target.verdict), target.affected_s, target.failed))
 
 
-def coverage_checks(run: ExperimentRun) -> list[Check]:
+def coverage_checks(run: ExperimentRun, measurement: Measurement) -> list[Check]:
     """Return an informational check with each client's node, clock error and log status.
 
     It does not affect the verdict, because a target that was not measured is already `unknown`.
     """
-    if not run.clients and not run.unprobed_reasons:
+    if not measurement.clients and not measurement.unprobed_reasons:
         return []
     affected = affected_nodes(run.fault, run.victim)
     details = [
@@ -63,10 +64,10 @@ def coverage_checks(run: ExperimentRun) -> list[Check]:
             else client.log_problem or "all that it wrote was read"
         )
         + f", its clock known to {client.clock_error_s * 1000:.0f} ms"
-        for client in run.clients
+        for client in measurement.clients
     ]
-    complete = not run.unprobed_reasons and any(
-        not client.log_problem and client.node not in affected for client in run.clients
+    complete = not measurement.unprobed_reasons and any(
+        not client.log_problem and client.node not in affected for client in measurement.clients
     )
-    message = "; ".join([*run.unprobed_reasons, *details])
+    message = "; ".join([*measurement.unprobed_reasons, *details])
     return [Check(name=CHECK_NAME, verdict=PASS if complete else UNKNOWN, message=message, affects_verdict=False)]

@@ -18,7 +18,7 @@ def phases(run: ExperimentRun) -> list[Phase]:
         Phase(
             kind=step.kind,
             at=run.clock.format_timestamp(step.at),
-            since_injection_s=round(step.at - run.injected, 3),
+            since_injection_s=round(step.at - run.times.injected, 3),
             event=step.event,
             subject=step.subject,
             node=step.node,
@@ -52,14 +52,14 @@ def _timed_checks(run: ExperimentRun) -> list[Check]:
         limit_s = run.profile.budget(run.fault.id, step.name)
         history = run.observer.poll_history(step.poller)
         until = run.observer.until
-        check = recoveries.evaluate(step, limit_s, history, run.injected, until)
+        check = recoveries.evaluate(step, limit_s, history, run.times.injected, until)
         by_default = run.profile.budget_by_default(run.fault.id, step.name)
         if check.verdict == FAIL and check.budget_s is not None and by_default:
             check = msgspec.structs.replace(check, message=f"{check.message} ({by_default})")
         if (
             check.verdict == PASS
-            and run.journal_entry is not None
-            and recoveries.follows_rollback(step, run.rollback_started)
+            and run.injection.journal_entry is not None
+            and recoveries.follows_rollback(step, run.times.rollback_started)
         ):
             check = _as_unknown(check, "only after the rollback, so it is not known whether the cluster does it alone")
         timed.append(check)
@@ -78,9 +78,9 @@ def _evaluate(run: ExperimentRun, check: During) -> list[Check]:
         return [checked("claims", None, f"the effects of {run.fault.id} could not be read: {error}")]
     if not results:
         return []
-    until = min(run.observer.until, run.rollback_started)
+    until = min(run.observer.until, run.times.rollback_started)
     histories = [run.observer.poll_history(poller) for poller in check.pollers or run.observer.kinds]
-    gaps = "; ".join(filter(None, (history.describe_gap(run.injected, until) for history in histories)))
+    gaps = "; ".join(filter(None, (history.describe_gap(run.times.injected, until) for history in histories)))
     reason = f"not all of it was observed: {gaps}"
     return [_as_unknown(result, reason) if result.verdict == PASS and gaps else result for result in results]
 

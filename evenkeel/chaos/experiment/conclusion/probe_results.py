@@ -24,6 +24,7 @@ from evenkeel.chaos.clients.prober.outage import (
 from evenkeel.chaos.clients.prober.partial import PartialOutage, longest_partial_outage
 from evenkeel.chaos.clients.prober.sample import Recording, Sample
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, ProbeGap, Target, Verdict, Window
 from evenkeel.model.impact.outage_limit import OutageLimit
@@ -33,10 +34,10 @@ ONGOING_OUTAGE_TOLERANCE_S = (
 )
 
 
-def recording_problems(run: ExperimentRun, recording: Recording) -> list[str]:
+def recording_problems(measurement: Measurement, recording: Recording) -> list[str]:
     """Return the reasons why the recording may be incomplete for all targets."""
-    if run.active_prober.ended_early:
-        return [f"the prober process exited before the experiment ended: {run.active_prober.ended_early}"]
+    if measurement.active_prober.ended_early:
+        return [f"the prober process exited before the experiment ended: {measurement.active_prober.ended_early}"]
     if recording.suspended_s is None:
         return ["the samples file is incomplete: its end was removed after the prober had written it"]
     if recording.suspended_s > RESOLUTION_S:
@@ -45,13 +46,13 @@ def recording_problems(run: ExperimentRun, recording: Recording) -> list[str]:
     return []
 
 
-def targets(run: ExperimentRun, recording: Recording, file: Path) -> list[Target]:
+def targets(run: ExperimentRun, measurement: Measurement, recording: Recording, file: Path) -> list[Target]:
     """Return the result for each target, from the start of the baseline until the prober was stopped.
 
     `file` is where the samples are stored. Failures do not count while the reference target may have been unavailable.
     """
-    since = run.steady_since
-    until = min(run.probed_until, run.clock.now())
+    since = measurement.steady_since
+    until = min(measurement.probed_until, run.clock.now())
     samples = {name: [s for s in series if s.scheduled > since] for name, series in recording.samples.items()}
     prober_stalls = find_stalls(samples.values())
 
@@ -82,18 +83,23 @@ def targets(run: ExperimentRun, recording: Recording, file: Path) -> list[Target
             since=since,
             until=until,
         )
-        results.append(_target(run, file, target, samples[target.name], measured))
+        results.append(_target(run, measurement, file, target, samples[target.name], measured))
     return results
 
 
 def _target(
-    run: ExperimentRun, file: Path, target: config.Target, samples: Sequence[Sample], measured: Outage
+    run: ExperimentRun,
+    measurement: Measurement,
+    file: Path,
+    target: config.Target,
+    samples: Sequence[Sample],
+    measured: Outage,
 ) -> Target:
-    is_overridden = run.settings.max_outage_s is not None and target.application in run.service_classes
+    is_overridden = run.settings.max_outage_s is not None and target.application in measurement.service_classes
     evaluated = evaluate_outage(
         target,
         measured,
-        run.limits.of_probe(target),
+        measurement.limits(run).of_probe(target),
         run.clock.format_timestamp,
         stops=target.kind in run.fault.disruption.stopped_probes,
         cut_short=_cut_short(run, target, samples, measured),
@@ -102,12 +108,14 @@ def _target(
     return replace(
         evaluated,
         latency=Latency(
-            before=latency_quantiles(s for s in samples if s.scheduled < run.injected),
-            during=latency_quantiles(s for s in samples if run.injected <= s.scheduled < run.rollback_finished),
-            after=latency_quantiles(s for s in samples if s.scheduled >= run.rollback_finished),
+            before=latency_quantiles(s for s in samples if s.scheduled < run.times.injected),
+            during=latency_quantiles(
+                s for s in samples if run.times.injected <= s.scheduled < run.times.rollback_finished
+            ),
+            after=latency_quantiles(s for s in samples if s.scheduled >= run.times.rollback_finished),
         ),
         samples=file.name if run.settings.run_directory else None,
-        timeline=timeline(samples, run.injected),
+        timeline=timeline(samples, run.times.injected),
     )
 
 
@@ -181,21 +189,22 @@ def _cut_short(run: ExperimentRun, target: config.Target, samples: Sequence[Samp
     """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery."""
     if not measured.windows:
         return False
-    if run.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_OUTAGE_TOLERANCE_S:
+    if run.times.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_OUTAGE_TOLERANCE_S:
         return True
     latest = [sample for sample in samples if sample.outcome.conclusive][-SUCCESS_THRESHOLD:]
     if not any(sample.ok for sample in latest):
         return True
-    if run.journal_entry is None:
+    if run.injection.journal_entry is None:
         return False  # nothing was rolled back
     if run.recovered and target.kind not in run.fault.disruption.stopped_probes:
         # The recovery may have been concluded from probes that had not all arrived.
         return any(
-            window.start + ONGOING_OUTAGE_TOLERANCE_S <= run.rollback_started < window.end
+            window.start + ONGOING_OUTAGE_TOLERANCE_S <= run.times.rollback_started < window.end
             for window in measured.windows
         )
     return any(
-        window.start <= run.rollback_started <= window.end + ONGOING_OUTAGE_TOLERANCE_S for window in measured.windows
+        window.start <= run.times.rollback_started <= window.end + ONGOING_OUTAGE_TOLERANCE_S
+        for window in measured.windows
     )
 
 

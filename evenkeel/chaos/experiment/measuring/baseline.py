@@ -10,6 +10,7 @@ from evenkeel.chaos.clients.prober.outage import INCONCLUSIVE_REASONS, Interval,
 from evenkeel.chaos.clients.prober.sample import FAILURE_MESSAGES, Recording, Sample
 from evenkeel.chaos.clients.probes import network_policy
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 
 TIMEOUT_S = 40.0  # the longest wait for a baseline
 POLL_S = 0.2
@@ -20,36 +21,40 @@ class NotMeasuredError(Exception):
     """There is no baseline, or the measurement could not start. No fault was injected."""
 
 
-def establish(run: ExperimentRun) -> None:
+def establish(run: ExperimentRun, measurement: Measurement) -> None:
     """Wait until no probe has failed for the experiment's `baseline_s` seconds.
 
     Raises:
         NotMeasuredError: That did not happen within `TIMEOUT_S`, or the prober ended.
     """
     for _ in attempts(TIMEOUT_S, POLL_S):
-        if run.active_prober.ended_early:
+        if measurement.active_prober.ended_early:
             raise NotMeasuredError(
-                f"no baseline was measured: the prober process exited before the fault: {run.active_prober.ended_early}"
+                f"no baseline was measured: the prober process exited before the fault: "
+                f"{measurement.active_prober.ended_early}"
             )
-        interval = _current_interval(run)
+        interval = _current_interval(run, measurement)
         if interval is not None and interval.length >= run.experiment.baseline_s:
-            run.steady_since = interval.start
+            measurement.steady_since = interval.start
             return
-    raise NotMeasuredError(_timeout_message(run))
+    raise NotMeasuredError(_timeout_message(run, measurement))
 
 
-def reestablish_if_broken(run: ExperimentRun) -> None:
+def reestablish_if_broken(run: ExperimentRun, measurement: Measurement) -> None:
     """If the experiment's own preparation ended the baseline, wait for the next one. Raises `NotMeasuredError`."""
-    interval = _current_interval(run)
-    if run.active_prober.ended_early or interval is None or interval.start > run.steady_since:
-        establish(run)
+    interval = _current_interval(run, measurement)
+    if measurement.active_prober.ended_early or interval is None or interval.start > measurement.steady_since:
+        establish(run, measurement)
 
 
-def _current_interval(run: ExperimentRun) -> Interval | None:
+def _current_interval(run: ExperimentRun, measurement: Measurement) -> Interval | None:
     """Return the latest interval in which all probes succeeded, or None if a target is failing or not probed."""
     intervals = [
         last_healthy_interval(recording.samples[target.name], target.interval_s)
-        for recording in (run.active_prober.recording(), *(client.recording() for client in run.clients))
+        for recording in (
+            measurement.active_prober.recording(),
+            *(client.recording() for client in measurement.clients),
+        )
         for target in recording.targets
     ]
     steady_intervals = [interval for interval in intervals if interval is not None]
@@ -59,16 +64,19 @@ def _current_interval(run: ExperimentRun) -> Interval | None:
     until = min(interval.end for interval in steady_intervals)
     # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
     newest_s = max(
-        [MAX_SAMPLE_AGE_S, *(probe.timeout_s for probe in (*run.profile_probes.inside, *run.profile_probes.outside))]
+        [
+            MAX_SAMPLE_AGE_S,
+            *(probe.timeout_s for probe in (*measurement.profile_probes.inside, *measurement.profile_probes.outside)),
+        ]
     )
     return Interval(since, until) if run.clock.now() - until <= newest_s else None
 
 
-def _timeout_message(run: ExperimentRun) -> str:
+def _timeout_message(run: ExperimentRun, measurement: Measurement) -> str:
     """Return the message that explains why there is no baseline."""
-    details = _failing(run.active_prober.recording())
+    details = _failing(measurement.active_prober.recording())
     unreachable = False
-    for client in run.clients:
+    for client in measurement.clients:
         recording = client.recording()
         if failures := ", ".join(_failing(recording)) or client.log_problem:
             details.append(f"from inside, on {client.node}: {failures}")

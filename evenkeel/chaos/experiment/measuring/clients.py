@@ -14,6 +14,7 @@ from evenkeel.chaos.clients.probes import client, long_timeouts, placements, rou
 from evenkeel.chaos.clients.probes.client import POLL_S, Client
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.safety import run_namespace
@@ -32,7 +33,7 @@ NO_NODE_MESSAGE = (
 )
 
 
-def check(run: ExperimentRun) -> None:
+def check(run: ExperimentRun, measurement: Measurement) -> None:
     """Check that the clients can send the policy's probes.
 
     Raises:
@@ -41,13 +42,15 @@ def check(run: ExperimentRun) -> None:
     """
     if len(_expected_text(run).encode()) > inside.MAX_EXPECTED_BYTES:
         raise ProbeError(f"--app-expect may have at most {inside.MAX_EXPECTED_BYTES} bytes in the cluster; shorten it")
-    if not run.profile_probes.inside:
+    if not measurement.profile_probes.inside:
         return
-    if len(_targets(run)) > inside.MAX_TARGETS:
+    if len(_targets(run, measurement)) > inside.MAX_TARGETS:
         raise ProbeError(
             f"the in-cluster prober supports at most {inside.MAX_TARGETS} probes; shorten the policy's `probes`"
         )
-    if _expected_text(run) and any(target.application == run.context.app for target in run.profile_probes.inside):
+    if _expected_text(run) and any(
+        target.application == run.context.app for target in measurement.profile_probes.inside
+    ):
         raise ProbeError("--app-expect does not apply to the policy's probes; give them an `expect_text`")
     if not placements.candidates(run.context, *_nodes(run)):
         raise ProbeError(NO_NODE_MESSAGE)
@@ -75,10 +78,10 @@ def _next_placements(candidates: list[placements.Placement], count: int) -> list
     return [next(placement for placement in candidates if placement.name == node) for node in nodes]
 
 
-def _targets(run: ExperimentRun) -> list[Target]:
+def _targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
     """Return the policy's probes, and the default ones of each application that has none from inside."""
     context = run.context
-    targets = {target.name: target for target in run.profile_probes.inside}
+    targets = {target.name: target for target in measurement.profile_probes.inside}
     covered = {target.application for target in targets.values()}
     for target in routes.default_targets(
         context.rest, context.applications, context.internal_routes, _expected_text(run)
@@ -88,10 +91,10 @@ def _targets(run: ExperimentRun) -> list[Target]:
     return long_timeouts.with_copies(context, list(targets.values()))
 
 
-def start(run: ExperimentRun, lasts_s: float) -> None:
+def start(run: ExperimentRun, measurement: Measurement, lasts_s: float) -> None:
     """Start the probe pods, which run for up to `lasts_s` seconds, and wait until they are Running.
 
-    If the fault affects every node, no pod is started and `run.unprobed_reasons` says so.
+    If the fault affects every node, no pod is started and `measurement.unprobed_reasons` says so.
 
     Raises:
         ArtifactError: The prober can't be built for a node of another architecture.
@@ -101,31 +104,31 @@ def start(run: ExperimentRun, lasts_s: float) -> None:
     rest = context.rest
     if not context.internal_routes:
         return
-    targets = _targets(run)
+    targets = _targets(run, measurement)
     if set(context.internal_routes) != {routes.DNS}:
         reached = {target.application for target in targets}
-        run.unprobed_reasons += [
+        measurement.unprobed_reasons += [
             f"no Service leads to {app}" for app in context.applications if str(app) not in reached
         ]
     avoided, near = _nodes(run)
     candidates = placements.candidates(context, avoided, near)
     if not candidates:
         architectures = ", ".join(inside.architectures())
-        run.unprobed_reasons.append(
+        measurement.unprobed_reasons.append(
             f"no node can run a probe pod: each is hit by the fault, not Ready, or not one of {architectures}"
         )
-        if run.profile_probes.inside:
+        if measurement.profile_probes.inside:
             raise RestError(NO_NODE_MESSAGE)
     if not candidates or not targets:
         return
     removal = rollback(client.remove, "remove the pods that probe from inside", context.cluster, {"run": run.id})
     run.active_session.journal.record("", removal)
-    if run.profile_probes.inside:
+    if measurement.profile_probes.inside:
         removal = rollback(client.remove_requests, "remove the probes' Secrets", context.cluster, {"run": run.id})
         run.active_session.journal.record("", removal)
     failed: list[str] = []
-    while candidates and len(run.clients) < PROBE_POD_COUNT:
-        tried = _next_placements(candidates, PROBE_POD_COUNT - len(run.clients))
+    while candidates and len(measurement.clients) < PROBE_POD_COUNT:
+        tried = _next_placements(candidates, PROBE_POD_COUNT - len(measurement.clients))
         created = [
             Client(rest, run.id, placement, targets, run.samples_path.with_name(f"{run.id}-{placement.name}.samples"))
             for placement in tried
@@ -137,12 +140,12 @@ def start(run: ExperimentRun, lasts_s: float) -> None:
                 failed.append(f"on {probe_client.node}: {problem}")
             else:
                 probe_client.start()
-                run.clients.append(probe_client)
-        occupied = {probe_client.node for probe_client in run.clients}
+                measurement.clients.append(probe_client)
+        occupied = {probe_client.node for probe_client in measurement.clients}
         candidates = [
             placement for placement in candidates if placement not in tried and placement.name not in occupied
         ]
-    if not run.clients:
+    if not measurement.clients:
         reasons = "; ".join(failed)
         remedy = client.PROBE_POD_ADVICE.format(run_namespace.namespace(context.cluster))
         raise RestError(f"no in-cluster probe pod could be started: {reasons}. To go on, {remedy}")
@@ -186,31 +189,31 @@ def wait_until_running(probe_client: Client) -> str:
     return state
 
 
-def current_recordings(run: ExperimentRun) -> list[Recording]:
+def current_recordings(run: ExperimentRun, measurement: Measurement) -> list[Recording]:
     """Return the recordings of the clients that have recent samples and whose node the fault does not affect."""
     affected = affected_nodes(run.fault, run.victim)
     return [
         probe_client.recording()
-        for probe_client in run.clients
+        for probe_client in measurement.clients
         if probe_client.node not in affected and run.clock.now() - probe_client.last_line_at < MAX_SAMPLE_AGE_S
     ]
 
 
-def latest_recordings(run: ExperimentRun) -> list[Recording]:
+def latest_recordings(run: ExperimentRun, measurement: Measurement) -> list[Recording]:
     """Return the current probes or, while no client's log can be read, the last ones that arrived."""
     hit_nodes = affected_nodes(run.fault, run.victim)
-    return current_recordings(run) or [
-        probe_client.recording() for probe_client in run.clients if probe_client.node not in hit_nodes
+    return current_recordings(run, measurement) or [
+        probe_client.recording() for probe_client in measurement.clients if probe_client.node not in hit_nodes
     ]
 
 
-def read_back(run: ExperimentRun, until: float) -> None:
+def read_back(measurement: Measurement, until: float) -> None:
     """Read and save all samples up to the monotonic time `until`, including those logged during an outage of the API.
 
     Raises:
         OSError: A samples file can't be written.
     """
-    for probe_client in run.clients:
+    for probe_client in measurement.clients:
         slowest = max([TIMEOUT_S, *(each.timeout_s for each in probe_client.targets if each.kind != LONG_TIMEOUT)])
         probe_client.read_back(until + slowest - TIMEOUT_S)  # a probe is logged when it ends
         write_recording(probe_client.file, probe_client.recording())

@@ -12,6 +12,7 @@ from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.edges import Address, EdgeObservation, ResolvedEdge, ServiceName
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.network import edge_filters, edge_resolution
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.history.poll_history import NEVER
@@ -23,7 +24,7 @@ POLL_S = 0.2
 States = Mapping[str, PodState]
 
 
-def finish(run: ExperimentRun) -> None:
+def finish(run: ExperimentRun, measurement: Measurement) -> None:
     """Record what the filters did, and end a block by resetting its connections. Other faults are left alone.
 
     Raises:
@@ -31,11 +32,11 @@ def finish(run: ExperimentRun) -> None:
         GuardError: The watchdog is gone.
     """
     victim = run.victim
-    if not victim.edges or run.cut_short or run.proven == NEVER:
+    if not victim.edges or run.cut_short or run.times.proven == NEVER:
         return
     guard = run.active_session.guard
     before = after = edge_filters.read_states(run.context, victim)
-    run.connections_reset = run.clock.now()
+    measurement.connections_reset = run.clock.now()
     if victim.edges[0].impairment is Impairment.BLOCK:
         progress.report("resetting the connections")
         edge_filters.reset_connections(run.context.with_guard(guard.check, run.monitor.change), victim)
@@ -43,10 +44,10 @@ def finish(run: ExperimentRun) -> None:
             guard.check()
             run.monitor.check()
         after = edge_filters.read_states(run.context, victim)
-    run.edge_observations = [_observe(run, number, before, after) for number in range(len(victim.edges))]
+    measurement.edge_observations = [_observe(run, number, before, after) for number in range(len(victim.edges))]
 
 
-def await_reconnections(run: ExperimentRun) -> None:
+def await_reconnections(run: ExperimentRun, measurement: Measurement) -> None:
     """Wait until each caller is seen to use its dependency again, and record which pods restarted or were replaced.
 
     The probes of a caller with a fallback succeed even if it never connects again.
@@ -54,8 +55,8 @@ def await_reconnections(run: ExperimentRun) -> None:
     Raises:
         ClusterError: The API server or a node did not respond.
     """
-    observed = list(zip(run.victim.edges, run.edge_observations, strict=False))
-    for _ in attempts(RECONNECT_TIMEOUT_S if run.healthy < NEVER else 0, POLL_S):
+    observed = list(zip(run.victim.edges, measurement.edge_observations, strict=False))
+    for _ in attempts(RECONNECT_TIMEOUT_S if run.times.healthy < NEVER else 0, POLL_S):
         waiting = [(edge, each) for edge, each in observed if each.hit_packets and not each.reconnected]
         if not waiting:
             break

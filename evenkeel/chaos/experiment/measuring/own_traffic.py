@@ -6,10 +6,11 @@ from evenkeel.base import progress
 from evenkeel.chaos.clients.traffic import locustfile, objectives, outages
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.result import UNKNOWN, Check, Result
 
 
-def start(run: ExperimentRun) -> None:
+def start(run: ExperimentRun, measurement: Measurement) -> None:
     """Start the traffic, and wait until it works and the objectives are met.
 
     Raises:
@@ -17,46 +18,46 @@ def start(run: ExperimentRun) -> None:
         ObjectiveError: An objective is not met, or can't be evaluated.
     """
     if traffic := locustfile.configured(run.settings, run.profile):
-        limit_s = run.limits.of_traffic(run.context.applications[0], traffic.max_outage_s).seconds
+        limit_s = measurement.limits(run).of_traffic(run.context.applications[0], traffic.max_outage_s).seconds
         progress.report(f"starting {traffic.users} users of {traffic.locustfile}")
-        run.traffic = UserTraffic(traffic, locustfile.default_host(run.settings), limit_s)
-        run.traffic.wait_for_baseline()
-    run.objectives = objectives.configured(run.settings, run.profile, run.context.cluster)
-    if run.objectives is not None:
-        run.objectives.wait_for_baseline()
+        measurement.traffic = UserTraffic(traffic, locustfile.default_host(run.settings), limit_s)
+        measurement.traffic.wait_for_baseline()
+    measurement.objectives = objectives.configured(run.settings, run.profile, run.context.cluster)
+    if measurement.objectives is not None:
+        measurement.objectives.wait_for_baseline()
 
 
-def finish(run: ExperimentRun) -> None:
+def finish(run: ExperimentRun, measurement: Measurement) -> None:
     """Let the traffic reach its verdict, and evaluate the objectives while their metrics still have traffic."""
     end = run.clock.now()
-    if run.traffic is not None:
-        run.traffic.wait_until_conclusive(run.injected)
-    if run.objectives is not None:
+    if measurement.traffic is not None:
+        measurement.traffic.wait_until_conclusive(run.times.injected)
+    if measurement.objectives is not None:
         progress.report("evaluating the objectives after the next scrape")
-        run.objective_checks = [
+        measurement.objective_checks = [
             Check(
                 name=objectives.CHECK_NAME,
                 subject=outcome.objective.name,
                 verdict=outcome.verdict,
                 message=outcome.message,
             )
-            for outcome in run.objectives.evaluate(run.injected, end)
+            for outcome in measurement.objectives.evaluate(run.times.injected, end)
         ]
 
 
-def add_results(run: ExperimentRun, result: Result) -> None:
+def add_results(run: ExperimentRun, measurement: Measurement, result: Result) -> None:
     """Add a target for each named request, and a check for Locust and for each objective."""
-    if run.traffic is not None:
+    if measurement.traffic is not None:
         period = outages.Period(
-            start=run.injected,
-            end=run.rollback_finished,
-            rollback=None if run.journal_entry is None else run.rollback_started,
+            start=run.times.injected,
+            end=run.times.rollback_finished,
+            rollback=None if run.injection.journal_entry is None else run.times.rollback_started,
             format_timestamp=run.clock.format_timestamp,
         )
-        targets, check = run.traffic.evaluate(period)
+        targets, check = measurement.traffic.evaluate(period)
         result.targets += targets
         result.checks.append(check)
-    result.checks += run.objective_checks or [
+    result.checks += measurement.objective_checks or [
         Check(
             name=objectives.CHECK_NAME,
             subject=objective.name,

@@ -1,4 +1,4 @@
-"""Starts the measurements that run throughout an experiment: the prober, the observer and the `--data` writer.
+"""Starts the measurements that run throughout an experiment: the prober, the probe pods and the `--data` writer.
 
 The prober sends API reads, API writes, and requests to the application and to the reference target.
 """
@@ -19,13 +19,14 @@ from evenkeel.chaos.clients.probes.api_server import api_target
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import baseline, clients
 from evenkeel.chaos.experiment.measuring.baseline import NotMeasuredError
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
-from evenkeel.chaos.faults.observers import pollers, probe_targets, write_url
+from evenkeel.chaos.faults.observers import probe_targets, write_url
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL
+from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL, remove_writes
 from evenkeel.kube.artifacts.tools import ArtifactError
-from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.rest import RestError, resource_path
 
 MAX_DURATION_S = 1800.0  # an experiment that takes longer is not measured to its end, and can't pass
@@ -33,10 +34,9 @@ DEFAULT_WRITE_RATE = 30.0  # writes a second to the system that a fault names, i
 LIGHT_API_PROBE_INTERVAL_S = 0.4  # where the control plane is not the subject, probes must not slow its reaction
 API_READ_PROBE_PATH = "/api/v1/namespaces/kube-system?resourceVersion=0"
 EMPTY_LIST_QUERY = "?resourceVersion=0&fieldSelector=metadata.name%3Devenkeel"  # an empty list, from the cache
-REFERENCE_APP_PATH = "/hostname"  # a page that the reference application serves, and none of its probes
 
 
-def start(run: ExperimentRun) -> None:
+def start(run: ExperimentRun, measurement: Measurement) -> None:
     """Start the measurements and wait for a baseline.
 
     Raises:
@@ -44,11 +44,14 @@ def start(run: ExperimentRun) -> None:
     """
     context = run.context
     fault = run.fault
+    if not context.cluster.confined_to:
+        removal = rollback(remove_writes, "remove what the prober wrote", context.cluster, {"run": run.id})
+        run.active_session.journal.record("", removal)
     try:
         if by_type(fault.checks, SingleLeader):
-            run.etcd_leadership = (etcd.leadership_or_none(context), None)
-        probed = [*targets(run), *probe_targets(fault.observers, context)]
-        run.prober = Prober(
+            measurement.etcd_leadership = (etcd.leadership_or_none(context), None)
+        probed = [*targets(run, measurement), *probe_targets(fault.observers, context)]
+        measurement.prober = Prober(
             Config(
                 targets=probed,
                 samples=str(run.samples_path),
@@ -56,36 +59,27 @@ def start(run: ExperimentRun) -> None:
                 max_duration_s=MAX_DURATION_S,
             )
         )
-        run.prober.start()
-        access.refresh_credentials(context, run.prober)
-        selector = context.workload().spec.selector
-        follows_leaders = run.tests_control_plane or by_type(fault.checks, SingleLeader)
-        run.observer.start(selector, pollers(fault.observers, context), light=not follows_leaders)
-        clients.start(run, MAX_DURATION_S)
+        measurement.prober.start()
+        access.refresh_credentials(context, measurement.prober)
+        clients.start(run, measurement, MAX_DURATION_S)
         if data := run.settings.data_url or write_url(fault.observers, context):
             rate = run.settings.data_rate if run.settings.data_url else DEFAULT_WRITE_RATE
-            run.writer = Writer(data, run.settings.samples_directory(), rate)
-            run.writer.start()
+            measurement.writer = Writer(data, run.settings.samples_directory(), rate)
+            measurement.writer.start()
     except (ProberError, RestError, ArtifactError, DataError, OSError) as error:
         raise NotMeasuredError(f"could not start measuring availability before the fault: {error}") from error
-    baseline.establish(run)
+    baseline.establish(run, measurement)
 
 
 def cooldown(run: ExperimentRun) -> None:
     """Go on measuring the recovered cluster for a short time, and check that it stays healthy."""
-    if run.healthy < NEVER:
+    if run.times.healthy < NEVER:
         time.sleep(run.experiment.cooldown_s)
         if problems := run.context.health_problems():
             run.problems.append(f"became unhealthy again after the recovery: {'; '.join(problems)}")
 
 
-def application_url(cluster: Cluster) -> str:
-    """Return the external URL of the provider's reference application, or an empty string if it has none."""
-    app = cluster.external_urls().app
-    return f"{app}{REFERENCE_APP_PATH}" if app else ""
-
-
-def targets(run: ExperimentRun) -> list[Target]:
+def targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
     """Return the prober's targets for this cluster. Each write probe creates a ConfigMap with a unique key.
 
     Reads are served from the API server's cache, like those of controllers and kubelets, so they do not need etcd. New
@@ -114,7 +108,7 @@ def targets(run: ExperimentRun) -> list[Target]:
         probed = [msgspec.structs.replace(target, interval_s=LIGHT_API_PROBE_INTERVAL_S) for target in probed]
     if namespace:  # thousands of ConfigMaps would use up the team's quota, and pod faults do not touch etcd
         probed = [target for target in probed if target.kind != "api-write"]
-    probed += [*user_probes.from_options(context, run.settings), *run.profile_probes.outside]
+    probed += [*user_probes.from_options(context, run.settings), *measurement.profile_probes.outside]
     if external_urls.control:
         probed.append(Target(name=REFERENCE, kind=REFERENCE, url=external_urls.control))
     return long_timeouts.with_copies(context, probed)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 import msgspec
 
 from evenkeel.base.profile import Profile, matches_any_glob
@@ -9,7 +11,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.safety.blast_radius import AffectedService, read_affected
+from evenkeel.chaos.safety.blast_radius import AffectedService, Footprint, read_affected
 from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -21,6 +23,7 @@ class BlastRadius(msgspec.Struct, frozen=True):
 
     services: list[AffectedService] = []
     error: str = ""
+    footprints: Sequence[Footprint] = ()
 
     def describe(self) -> list[str]:
         """Return one line for each service, or one that says why they are unknown."""
@@ -30,10 +33,12 @@ class BlastRadius(msgspec.Struct, frozen=True):
 
 
 def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> BlastRadius:
-    """Return the blast radius of `fault` on `victim`. This only reads from the cluster."""
+    """Return the blast radius of `fault` on `victim`, together with that of other blocks. This only reads."""
     try:
         footprints = fault.disruption.footprints(context, victim)
-        return BlastRadius(read_affected(context.rest, footprints, confined=bool(context.cluster.confined_to)))
+        others = context.other_faults.footprints if context.other_faults else ()
+        services = read_affected(context.rest, footprints, others, confined=bool(context.cluster.confined_to))
+        return BlastRadius(services, footprints=footprints)
     except ClusterError as error:
         return BlastRadius(error=str(error))
 

@@ -9,13 +9,10 @@ from evenkeel.base import progress
 from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.result.matrix import ROLLOUT_KINDS
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.checks import audit_detection
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import baseline
 from evenkeel.chaos.experiment.steps import consent
 from evenkeel.chaos.faults import catalogue
-from evenkeel.chaos.faults.fault_checks import Stage, audited_controls
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.poll_history import NEVER
@@ -62,7 +59,7 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
 
 
 def prepare(run: ExperimentRun) -> None:
-    """Choose the victim, record the rollback and read the evidence from before the fault.
+    """Choose the victim and record its rollback.
 
     Raises:
         NoVictimError: The cluster has nothing that this fault could hit.
@@ -71,35 +68,43 @@ def prepare(run: ExperimentRun) -> None:
     """
     fault = run.fault
     victim = fault.select(run.context, run.experiment.target)
-    radius = consent.blast_radius(run.context, fault, victim)
-    if refused := refusals(run, victim, radius):
-        raise RefusedError(refused)
-    run.victim = victim
-    run.blast_radius = radius.describe()
-    run.hit = _applications_hit(run.context, victim)
-    for service in run.blast_radius:
+    _accept(run, victim)
+    run.injection.hit = _applications_hit(run.context, victim)
+    for service in run.injection.blast_radius:
         progress.report(f"accepted outage: {service}")
     if (rollback := fault.rollback(run.context, victim)) is not None:
-        run.journal_entry = run.active_session.journal.record(fault.id, rollback)
+        run.injection.journal_entry = run.active_session.journal.record(fault.id, rollback)
     context = run.context.with_guard(run.active_session.guard.check, run.monitor.change)
     if fault.requirements.setup is not None:
         fault.requirements.setup(context, victim)
     if fault.requirements.capabilities and victim.nodes:
         context.cluster.connect_nodes(victim.nodes)  # before the baseline, so that no pod has to start within the fault
-    for control in (
-        *audited_controls(fault.checks, Stage.BEFORE_EFFECT),
-        *audited_controls(fault.checks, Stage.IN_EFFECT),
-    ):
-        run.control_baselines[control] = audit_detection.read_baseline(run.context.cluster, run.profile, control)
-    run.read_cpu_usage()
-    if run.prober is not None:
-        baseline.reestablish_if_broken(run)
-    _audit(run, Stage.BEFORE_INJECTION, victim.name, audit_detection.BEFORE_FAULT)
+
+
+def recheck(run: ExperimentRun) -> None:
+    """Raise `RefusedError` if the chosen victim must not be hit any more."""
+    if run.fault.requirements.setup is None:  # otherwise the victim is the fault's own object
+        _accept(run, run.victim)
+
+
+def _accept(run: ExperimentRun, victim: Victim) -> None:
+    radius = consent.blast_radius(run.context, run.fault, victim)
+    if refused := refusals(run, victim, radius):
+        raise RefusedError(refused)
+    run.victim = victim
+    run.injection.footprints = radius.footprints
+    run.injection.blast_radius = radius.describe()
+
+
+def read_evidence(run: ExperimentRun) -> None:
+    """Read the state just before the injection, with which the proof and the recovery are compared."""
+    fault = run.fault
+    victim = run.victim
     if fault.requirements.capabilities or victim.kind == "Node":
-        run.victim_nodes = VictimNodes(
+        run.injection.victim_nodes = VictimNodes(
             run.context.nodes(), victim.nodes, must_return=bool(fault.requirements.capabilities)
         )
-    run.before = dict(fault.evidence(run.context, victim))
+    run.injection.before = dict(fault.evidence(run.context, victim))
 
 
 def _applications_hit(context: ExperimentContext, victim: Victim) -> list[str] | None:
@@ -130,32 +135,32 @@ def inject(run: ExperimentRun) -> None:
     guard = run.active_session.guard
     progress.report(f"{run.fault.title}: {run.victim}")
     guard.check()
-    run.injected = run.clock.now()
+    run.monitor.check()
+    run.times.injected = run.clock.now()
     try:
         run.fault.inject(run.context.with_guard(guard.check, run.monitor.change), run.victim)
     except Interrupted:
         run.monitor.check()  # Chaos Toolkit reports a stop like any other interruption
         raise
-    run.injection_finished = run.clock.now()
+    run.times.injection_finished = run.clock.now()
     guard.check()  # raises if this process was paused, so that the change is rolled back at once
     logger.info("injected %s: %s", run.fault.title, run.victim)
 
 
-def prove(run: ExperimentRun) -> None:
-    """Wait until the evidence proves the fault, and run the audits that must find it. Raises `GuardError`."""
+def verify(run: ExperimentRun) -> None:
+    """Wait until the evidence proves the fault. Raises `GuardError`."""
     fault = run.fault
     victim = run.victim
     guard = run.active_session.guard
-    _audit(run, Stage.BEFORE_EFFECT, victim.node)
     last_error: Exception | None = None
     for _ in attempts(fault.timing.verify_timeout_s, POLL_S):
         guard.check()  # no fault stays in place without a watchdog
         run.monitor.check()
         try:
-            run.after = dict(fault.evidence(run.context, victim))
+            run.injection.after = dict(fault.evidence(run.context, victim))
             last_error = None
-            if fault.verify(victim, run.before, run.after):
-                run.proven = run.clock.now()
+            if fault.verify(victim, run.injection.before, run.injection.after):
+                run.times.proven = run.clock.now()
                 break
         except Exception as error:  # any request can fail in a disrupted cluster, so retry
             last_error = error
@@ -164,27 +169,17 @@ def prove(run: ExperimentRun) -> None:
         detail = f"; the last attempt to check failed: {last_error}" if last_error else ""
         run.problems.append(
             f"timed out after {fault.timing.verify_timeout_s:.0f} s waiting for proof of {fault.id} on {victim}: "
-            f"before {run.before}, after {run.after}{detail}"
-        )
-    _audit(run, Stage.IN_EFFECT, victim.node)
-
-
-def _audit(run: ExperimentRun, stage: Stage, about: str, when: str = audit_detection.DURING_FAULT) -> None:
-    """Add a check for each control that must have a finding about the object `about` at this `stage`."""
-    for control in audited_controls(run.fault.checks, stage):
-        control_baseline = run.control_baselines.get(control)
-        run.checks.append(
-            audit_detection.check(run.context.cluster, run.profile, control, about, when, before=control_baseline)
+            f"before {run.injection.before}, after {run.injection.after}{detail}"
         )
 
 
 def refresh_evidence(run: ExperimentRun) -> None:
     """Read the evidence again at the end of the observation, because leaders may have moved since the proof."""
-    if run.proven == NEVER:
+    if run.times.proven == NEVER:
         return
     try:
         after = dict(run.fault.evidence(run.context, run.victim))
-        if run.fault.verify(run.victim, run.before, after):
-            run.after = after
+        if run.fault.verify(run.victim, run.injection.before, after):
+            run.injection.after = after
     except Exception as error:  # the earlier evidence is sufficient
         logger.debug("no further evidence: %s", error)

@@ -9,28 +9,25 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.model import NEEDS_CLUSTER
-from evenkeel.chaos.checks.outage_limit import read_classes
-from evenkeel.chaos.clients.probes import client, user_probes
-from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
+from evenkeel.chaos.clients.probes import client
 from evenkeel.chaos.context.application import NAME_FORMATS, Application, exists, fault_permissions, resolve
 from evenkeel.chaos.context.edges import NamedEdge
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import clients, probing, teardown
 from evenkeel.chaos.experiment.steps import stop_conditions
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
+from evenkeel.chaos.faults.observers import pollers
 from evenkeel.chaos.history.observer import Observer
 from evenkeel.chaos.safety import preflight, run_namespace, safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.lease import LeaseBusyError
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
-from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.state import StateError
 from evenkeel.kube import kubeconfig
-from evenkeel.kube.artifacts.tools import ArtifactError
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.clusters.nodes.shells import pod
 from evenkeel.kube.rest import Rest, RestError
@@ -66,6 +63,7 @@ NODE_POD_PERMISSIONS = (
 
 MIN_PROBE_RATE = 2  # requests a second; at a lower rate, the baseline would treat samples as stale
 MAX_PROBE_RATE = 100
+REFERENCE_APP_PATH = "/hostname"  # a page that the reference application serves, and none of its probes
 
 
 class NotStartedError(Exception):
@@ -97,7 +95,7 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
         target=experiment.target,
         internal_routes=profile.inside_during(fault.id),
         leader_selector=settings.leader,
-        external_url=settings.app_url or probing.application_url(cluster),
+        external_url=settings.app_url or application_url(cluster),
     )
     return ExperimentRun(experiment, fault, settings, context, profile, Observer(context))
 
@@ -122,39 +120,6 @@ def check_settings(settings: Settings) -> None:
 
 
 def check(run: ExperimentRun) -> None:
-    """Run the preflight checks of the fault and of its measurement, which change nothing.
-
-    Raises:
-        NotStartedError: The experiment must not start, or does not apply to this cluster.
-    """
-    check_fault(run)
-    try:
-        if refusals := _define_probes(run):
-            raise preflight.RefusedError(refusals)
-        run.service_classes = read_classes(run.context, run.settings, run.profile)
-        stop_conditions.require_clear(stop_conditions.on_prometheus(run))
-        traffic_preflight.check(run.settings)
-    except RestError as error:
-        raise _request_failed(run, error) from error
-    except (user_probes.ProbeError, preflight.RefusedError, ValueError) as error:
-        raise NotStartedError(str(error)) from error
-
-
-def build_prober(run: ExperimentRun) -> None:
-    """Compile the in-cluster prober if this installation lacks it.
-
-    Raises:
-        NotStartedError: It can't be built.
-    """
-    try:
-        clients.build_prober(run)
-    except ArtifactError as error:
-        raise NotStartedError(str(error)) from error
-    except RestError as error:
-        raise _request_failed(run, error) from error
-
-
-def check_fault(run: ExperimentRun) -> None:
     """Check the consent, capabilities and permissions that the fault needs, and the health of the cluster.
 
     Raises:
@@ -179,36 +144,24 @@ def check_fault(run: ExperimentRun) -> None:
             if fault.requirements.why_not_applicable is not None:
                 run.not_applicable = fault.requirements.why_not_applicable(context)
             if not run.not_applicable and not cluster.confined_to:
-                refusals = preflight.wait_until_healthy(context.rest, run.experiment.preflight_timeout_s)
+                refusals = preflight.wait_until_healthy(context.unaffected_state, run.experiment.preflight_timeout_s)
     except RestError as error:
-        raise _request_failed(run, error) from error
+        raise request_failed(run, error) from error
     if refusals:
         raise NotStartedError(str(preflight.RefusedError(refusals)))
     if run.not_applicable:
         raise NotStartedError(run.not_applicable)
+    try:
+        stop_conditions.require_clear(stop_conditions.on_prometheus(run))
+    except preflight.RefusedError as error:
+        raise NotStartedError(str(error)) from error
 
 
-def _request_failed(run: ExperimentRun, error: RestError) -> NotStartedError:
+def request_failed(run: ExperimentRun, error: RestError) -> NotStartedError:
+    """Return the error for a request that failed in preflight."""
     narrower = error.status == 403 and run.fault.requirements.namespaced and not run.context.cluster.confined_to
     hint = f". With rights in one namespace only, add -n {run.context.app_namespace}" if narrower else ""
     return NotStartedError(f"{error}{hint}")
-
-
-def _define_probes(run: ExperimentRun) -> list[preflight.Refusal]:
-    """Resolve the user's probes, and return the permissions that they lack. Raises `ProbeError`, `RestError`."""
-    context = run.context
-    run.profile_probes = user_probes.from_profile(context, run.profile)
-    user_probes.from_options(context, run.settings)
-    clients.check(run)
-    needed = [
-        replace(permission, namespace=run_namespace.namespace(context.cluster))
-        for permission in client.SECRET_PERMISSIONS
-    ]
-    return (
-        preflight.require_permissions(context.rest, needed, context.cluster.confined_to)
-        if run.profile_probes.inside
-        else []
-    )
 
 
 def needs_cluster(context: ExperimentContext, fault: Fault) -> bool:
@@ -282,21 +235,30 @@ def start_watchdog(run: ExperimentRun) -> None:
         NotStartedError: That failed, another run is in progress, or the cluster is not healthy.
     """
     cluster = run.context.cluster
-    rest = run.context.rest
     try:
-        run.session = safety_session.for_cluster(cluster)
-        run.session.guard.begin()
-        journal = run.session.journal
-        run.session.acquire_lease(rest)
-        if not cluster.confined_to:
-            writes = rollback(run_namespace.remove_writes, "remove what the prober wrote", cluster, {"run": run.id})
-            journal.record("", writes)
+        if run.session is None:  # otherwise it is that of an enclosing block
+            run.session = safety_session.for_cluster(cluster)
+            run.session.guard.begin()
+            run.session.acquire_lease(run.context.rest)
         if run.fault.requirements.capabilities:
             cluster.connect_nodes([])  # fails before the injection if a policy rejects privileged pods
     except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:
-        teardown.clean_up(run)
         raise NotStartedError(str(error)) from error
-    if problems := run.context.health_problems():
+    if not run.is_nested and (problems := run.context.health_problems()):
         raise NotStartedError(
             f"the cluster is not healthy: {'; '.join(problems)}; repair it before running experiments"
         )
+
+
+def application_url(cluster: Cluster) -> str:
+    """Return the external URL of the provider's reference application, or an empty string if it has none."""
+    app = cluster.external_urls().app
+    return f"{app}{REFERENCE_APP_PATH}" if app else ""
+
+
+def start_observer(run: ExperimentRun) -> None:
+    """Start polling the cluster, and wait for the state with which later ones are compared. Raises `RestError`."""
+    follows_leaders = run.tests_control_plane or by_type(run.fault.checks, SingleLeader)
+    selector = run.context.workload().spec.selector
+    run.observer.start(selector, pollers(run.fault.observers, run.context), light=not follows_leaders)
+    run.observer.wait_for_first_polls()

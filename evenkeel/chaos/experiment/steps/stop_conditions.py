@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from functools import partial
 
 from evenkeel.base.profile.fields import Profile, Stop
-from evenkeel.chaos.checks import ongoing_outages
-from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import clients
-from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import promql
 from evenkeel.chaos.safety.monitor import Condition, evaluate
 from evenkeel.chaos.safety.preflight import Refusal, RefusedError
@@ -24,17 +20,28 @@ def any_given(settings: Settings, profile: Profile) -> bool:
     return any((settings.stop_after_outage, settings.stop_on_query, settings.stop_on_alert, profile.stop != Stop()))
 
 
-def configured(run: ExperimentRun) -> list[Condition]:
-    """Return all stop conditions of the experiment. Of two limits on the outage, the lower one applies.
+def outage_limit_s(run: ExperimentRun) -> float:
+    """Return the seconds of outage that stop a fault, or 0. Of two limits, the lower one applies."""
+    return min(filter(None, (run.settings.stop_after_outage, run.profile.stop.outage_s)), default=0)
 
-    Raises:
-        RefusedError: A condition needs Prometheus, and none can be used.
+
+def on_watchdog(run: ExperimentRun) -> Condition:
+    """Return a condition that can't be evaluated without the watchdog, for code that does not check for it itself."""
+
+    def check() -> str:
+        run.active_session.guard.check()
+        return ""
+
+    return Condition("watchdog", check)
+
+
+def on_outage(run: ExperimentRun, outage_over: Callable[[float], str]) -> list[Condition]:
+    """Return the condition on the length of an outage, if there is one.
+
+    `outage_over` describes an outage that exceeds the given seconds, or returns an empty string.
     """
-    limits = [limit for limit in (run.settings.stop_after_outage, run.profile.stop.outage_s) if limit]
-    if not limits:
-        return on_prometheus(run)
-    limit_s = min(limits)
-    return [Condition(f"outage over {limit_s:g} s", partial(_outage, run, limit_s)), *on_prometheus(run)]
+    limit_s = outage_limit_s(run)
+    return [Condition(f"outage over {limit_s:g} s", partial(outage_over, limit_s))] if limit_s else []
 
 
 def on_prometheus(run: ExperimentRun) -> list[Condition]:
@@ -69,20 +76,3 @@ def require_clear(conditions: Iterable[Condition]) -> None:
     if triggers:
         advice = "resolve that, then run the fault again"
         raise RefusedError([Refusal("stop condition", trigger.message, advice) for trigger in triggers])
-
-
-def _outage(run: ExperimentRun, limit_s: float) -> str:
-    if run.active_prober.ended_early:
-        raise ongoing_outages.NoProbesError(
-            f"the process that sends the probe requests exited early ({run.active_prober.ended_early}); "
-            "the outage cannot be measured"
-        )
-    if run.traffic is not None and run.injected < NEVER:
-        outage_s, request = run.traffic.longest_outage(run.injected)
-        if outage_s > limit_s:
-            return f"{request} has been out for {outage_s:.1f} s"
-    hit_nodes = clients.affected_nodes(run.fault, run.victim)
-    now = run.clock.now()
-    inside = [client.recording() for client in run.clients if client.node not in hit_nodes]
-    recordings = [run.active_prober.recording(), *inside]
-    return ongoing_outages.exceeded(recordings, limit_s, since=run.steady_since, now=now, ignored=OBSERVED_ONLY_KINDS)

@@ -23,7 +23,7 @@ def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lamb
         NoVictimError: No pod is Ready.
     """
     serving = behind_service(context.rest, context.applications[0], context.app_pods())
-    pods = sorted((pod for pod in serving if pod.ready), key=sort_key)
+    pods = sorted((pod for pod in serving if pod.ready and not context.is_lost_to_others(pod)), key=sort_key)
     if not pods:
         raise NoVictimError(f"{context.app} has no Ready pod; deploy it or wait for it")
     return pods
@@ -39,8 +39,9 @@ def require_allowed_disruptions(contexts: Sequence[ExperimentContext], victim: V
     lost: list[Pod] = []
     for context in contexts:
         pods = context.app_pods()
-        if not includes_all_ready_pods(victim, pods):
-            lost += [pod for pod in pods if pod.metadata.uid in victim.uids]
+        unnoticed = [pod for pod in pods if pod.ready and context.is_lost_to_others(pod)]
+        if not includes_all_ready_pods(victim, [pod for pod in pods if pod not in unnoticed]):
+            lost += [pod for pod in pods if pod.metadata.uid in victim.uids or pod in unnoticed]
     return budget_violations(binding_budgets(contexts[0].rest, victim.namespace), lost) if lost else []
 
 

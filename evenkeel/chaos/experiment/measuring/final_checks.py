@@ -1,4 +1,4 @@
-"""The end of an experiment: read the remaining evidence, then remove everything it created."""
+"""The end of a measurement: read the remaining evidence before the clean-up removes it."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from evenkeel.chaos.clients.prober.outage import Interval
 from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import clients
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader, by_type, check_after_rollback
 from evenkeel.chaos.faults.injection_record import InjectionRecord
@@ -22,21 +23,21 @@ from evenkeel.kube.clusters.cluster import ClusterError
 DATA_CHECK_NAME = "data"  # the name of the check on the --data system
 
 
-def run_final_checks(run: ExperimentRun) -> None:
+def run_final_checks(run: ExperimentRun, measurement: Measurement) -> None:
     """Check the acknowledged writes and the leaders before the evidence is removed."""
-    if run.injected == NEVER:
+    if run.times.injected == NEVER:
         return
-    if run.traffic is not None:
-        run.traffic.stop()
-    _check_observations(run)
-    if run.writer is not None:
-        run.checks.append(_check_data(run.writer, run.injected, run.rollback_finished))
-    run.probed_until = run.clock.now()
-    run.active_prober.stop()
-    run.read_cpu_usage()  # only now, because entering the nodes can disturb the probes
-    clients.read_back(run, run.probed_until)
+    if measurement.traffic is not None:
+        measurement.traffic.stop()
+    _check_observations(run, measurement)
+    if measurement.writer is not None:
+        run.checks.append(_check_data(measurement.writer, run.times.injected, run.times.rollback_finished))
+    measurement.probed_until = run.clock.now()
+    measurement.active_prober.stop()
+    measurement.read_cpu_usage(run)  # only now, because entering the nodes can disturb the probes
+    clients.read_back(measurement, measurement.probed_until)
     try:
-        samples = run.active_prober.recording().samples
+        samples = measurement.active_prober.recording().samples
     except (OSError, SamplesError) as error:
         run.checks.append(checked(acknowledged_writes.CHECK_NAME, None, f"the recorded probes can't be read: {error}"))
         return
@@ -44,11 +45,11 @@ def run_final_checks(run: ExperimentRun) -> None:
         fault=run.fault.id,
         profile=run.profile,
         samples=samples,
-        injected=run.injected,
-        injection_finished=run.injection_finished,
-        proven=run.proven,
-        rollback_started=run.rollback_started,
-        rollback_finished=run.rollback_finished,
+        injected=run.times.injected,
+        injection_finished=run.times.injection_finished,
+        proven=run.times.proven,
+        rollback_started=run.times.rollback_started,
+        rollback_finished=run.times.rollback_finished,
     )
     if namespace := run.context.cluster.confined_to:
         message = f"only namespace {namespace} was observed: not nodes, the control plane or API writes"
@@ -59,9 +60,11 @@ def run_final_checks(run: ExperimentRun) -> None:
                 run.context.rest,
                 run.id,
                 samples["api-write"],
-                injected=run.injected,
-                healed=run.rollback_finished,
-                forgotten=Interval(run.injected, run.injection_finished) if run.fault.disruption.loses_writes else None,
+                injected=run.times.injected,
+                healed=run.times.rollback_finished,
+                forgotten=Interval(run.times.injected, run.times.injection_finished)
+                if run.fault.disruption.loses_writes
+                else None,
             )
         )
     try:
@@ -91,39 +94,25 @@ def _check_data(writer: Writer, injected: float, healed: float) -> Check:
     )
 
 
-def _check_observations(run: ExperimentRun) -> None:
+def _check_observations(run: ExperimentRun, measurement: Measurement) -> None:
     """Add the checks that need only the observer, not the prober."""
     fault = run.fault
     observer = run.observer
     for check in by_type(fault.checks, SingleLeader):
-        times = {"injected": run.injected, "until": run.clock.now()}
+        times = {"injected": run.times.injected, "until": run.clock.now()}
         run.checks.append(
             single_leader.evaluate(
                 observer.elections, observer.poll_history(LEASES), **times, asked_to_end=check.graceful_shutdown
             )
         )
-        run.etcd_leadership = (
-            run.etcd_leadership[0],
-            etcd.leadership_or_none(run.context) if run.etcd_leadership[0] is not None else None,
+        measurement.etcd_leadership = (
+            measurement.etcd_leadership[0],
+            etcd.leadership_or_none(run.context) if measurement.etcd_leadership[0] is not None else None,
         )
     for restart_check in by_type(fault.checks, NoOtherRestarts):
         targeted = set(restart_check.expected_pods(run.victim))
         run.checks.append(
-            coupled_restarts.evaluate(observer.changes, targeted, run.injected, observer.poll_history(STATIC_PODS))
+            coupled_restarts.evaluate(
+                observer.changes, targeted, run.times.injected, observer.poll_history(STATIC_PODS)
+            )
         )
-
-
-def clean_up(run: ExperimentRun) -> None:
-    """Stop the traffic and all measurements, and roll back the experiment's remaining journal entries."""
-    if run.traffic is not None:
-        run.traffic.stop()
-    if run.prober is not None:
-        run.prober.stop()
-    for client in run.clients:
-        client.stop()
-    run.observer.stop()
-    if run.writer is not None:
-        run.writer.abandon()
-    if run.session is not None:
-        result = run.session.clean_up()
-        run.problems += [f"not undone: {text}; run `evenkeel cluster heal`" for text in result.failed]

@@ -1,0 +1,304 @@
+"""The block, in which every fault is injected.
+
+    preflight → record the rollback → inject → verify → [the caller's code] → roll back → wait for health
+
+Blocks nest. An inner block counts what the others have hit as lost, rolls back only its own changes, and leaves the
+health of their applications to them.
+"""
+
+from __future__ import annotations
+
+import logging
+import threading
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import dataclass, field
+
+from evenkeel.base import progress
+from evenkeel.base.crash import raise_if_crash
+from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.context.experiment_context import OtherFaults
+from evenkeel.chaos.experiment.conclusion import collection
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.steps import injection, preparation, recovery, stop_conditions
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.safety import safety_session
+from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
+from evenkeel.chaos.safety.monitor import Condition, Monitor, Stopped
+
+logger = logging.getLogger("evenkeel.experiments")
+
+
+class StepError(Exception):
+    """A step of a block was refused or has failed. The block's conclusion has the reason too."""
+
+    def __init__(self, block: Block, reason: str) -> None:
+        super().__init__(reason)
+        self.block = block
+
+
+@dataclass
+class _Stack:
+    """The blocks that are open on one cluster, outermost first, and what they share."""
+
+    blocks: list[Block] = field(default_factory=list)
+    monitor: Monitor = field(default_factory=Monitor)
+    step_lock: threading.RLock = field(default_factory=threading.RLock)
+    signals: Sequence[str] = ()  # the names of those that have arrived
+
+
+_stacks: dict[tuple[str, ...], _Stack] = {}
+
+
+class Block:
+    """One fault, from its preflight until the cluster is healthy again.
+
+        with block.opened():
+            block.prepare()
+            block.start()
+            ...
+        block.conclusion().result()
+
+    The steps may be called from any thread, and run one at a time. Each raises `StepError` if it fails, `Stopped` if a
+    stop condition triggers, and `InternalError` if Evenkeel crashes. `conditions` are further stop conditions.
+    """
+
+    def __init__(self, run: ExperimentRun, conditions: Sequence[Condition] = ()) -> None:
+        self.run = run
+        self._own_conditions = conditions
+        self._stack = _Stack()
+        self._watching = ExitStack()
+        self._earlier_entries: frozenset[int] = frozenset()  # of the journal: they belong to enclosing blocks
+        self._inner_runs: list[ExperimentRun] = []  # finished ones whose health was left to this block
+        self._aborted = False  # nothing is left to do but the rollback
+        self._stopped = False
+
+    @contextmanager
+    def opened(self) -> Iterator[None]:
+        """Roll everything back at the end, however the `with` statement ends.
+
+        A failed step, a stop condition, SIGINT and SIGTERM end it without an exception: the conclusion has them. If a
+        rollback fails, the watchdog keeps trying.
+        """
+        with self._on_stack():
+            try:
+                with suppress(Interrupted), self._stopping():
+                    yield
+            except BaseException:
+                self._close(evaluate=not self._aborted)
+                raise
+            self._close(evaluate=True)
+
+    def prepare(self) -> None:
+        """Run the preflight checks, start the watchdog, choose the victim and record its rollback."""
+        run = self.run
+        with self._step():
+            progress.report(f"{run.experiment.name}: preflight and baseline")
+            self._account_for_others()
+            self._check()
+            if sessions := [other.session for other in self._other_runs() if other.session is not None]:
+                run.session = sessions[0]
+                self._earlier_entries = frozenset(entry.id for entry in run.session.journal.entries())
+            preparation.start_watchdog(run)
+            preparation.start_observer(run)
+            self._prepare()
+
+    def recheck(self) -> None:
+        """Check that the victim may still be hit. Call this if time has passed since `prepare`."""
+        with self._step():
+            self._account_for_others()
+            injection.recheck(self.run)
+
+    def start(self) -> None:
+        """Inject the prepared fault and wait for its proof. Without one, `run.times.proven` stays `NEVER`."""
+        with self._step():
+            injection.read_evidence(self.run)
+            conditions = self._conditions()
+            stop_conditions.require_clear(conditions)
+            self._watching.enter_context(self.run.monitor.watching(conditions, self._roll_back_for_caller))
+            injection.inject(self.run)
+            self._verify()
+
+    def wait_for_recovery(self) -> None:
+        """Wait until everything has recovered that can while the fault lasts. `run.recovered` says whether it did."""
+        with self._step():
+            self._observe()
+
+    def stop(self) -> None:
+        """Roll the fault back and wait for a healthy cluster. A second call does nothing."""
+        run = self.run
+        with run.monitor.uninterrupted(), self._step():
+            if self._stopped:
+                return
+            self._stopped = True
+            self._watching.close()
+            if run.monitor.trigger is not None:
+                run.cut_short = True
+                progress.report(f"stop condition: {run.monitor.trigger.message}")
+            self._roll_back()
+            if run.times.injected < NEVER:
+                self._wait_healthy()
+
+    def conclusion(self) -> Conclusion:
+        """Return what the block has shown: it passes if the fault was proven and the cluster is healthy again."""
+        return collection.of_block(self.run)
+
+    # A block with clients of its own extends these parts of the steps.
+
+    def _check(self) -> None:
+        preparation.check(self.run)
+
+    def _prepare(self) -> None:
+        injection.prepare(self.run)
+
+    def _conditions(self) -> list[Condition]:
+        return [*self._own_conditions, *stop_conditions.on_prometheus(self.run)]
+
+    def _verify(self) -> None:
+        injection.verify(self.run)
+
+    def _observe(self) -> None:
+        recovery.observe(self.run, recovery.Clients(self.run))
+
+    def _wait_healthy(self) -> None:
+        problem = recovery.wait_healthy(self.run, recovery.Clients(self.run))
+        if problem and not self.run.is_nested:  # an enclosing fault may be the cause, and its block waits again
+            self.run.problems.append(problem)
+
+    def _run_final_checks(self) -> None:
+        """Read the evidence that the clean-up removes."""
+
+    def _clean_up(self) -> None:
+        run = self.run
+        run.observer.stop()
+        if run.session is not None:
+            failed = run.session.clean_up(keep=self._earlier_entries).failed
+            run.problems += [f"not undone: {text}; run `evenkeel cluster heal`" for text in failed]
+
+    def _evaluate(self) -> None:
+        """Read what the conclusion needs after the clean-up."""
+
+    @contextmanager
+    def _step(self) -> Iterator[None]:
+        with self._stack.step_lock:
+            if self._aborted:
+                raise StepError(self, f"{self.run.experiment.name} has ended early")
+            try:
+                yield
+            except Stopped:
+                raise
+            except BaseException as error:
+                self._aborted = True
+                if isinstance(error, Exception):
+                    raise StepError(self, self._record(error)) from error
+                raise
+
+    def _record(self, error: Exception) -> str:
+        """Record why the block can't pass, and return that text. Raises `InternalError` for a crash."""
+        raise_if_crash(error)
+        logger.info("a step of %s has failed", self.run.id, exc_info=error)
+        reasons = self.run.refusals if isinstance(error, preparation.NotStartedError) else self.run.problems
+        text = str(error) or type(error).__name__
+        if text not in reasons:
+            reasons.append(text)
+        return text
+
+    @contextmanager
+    def _stopping(self) -> Iterator[None]:
+        """Call `stop` at the end, also after a failed assertion, unless the process is about to end."""
+        try:
+            with suppress(Stopped):
+                yield
+        except StepError as error:
+            if error.block is not self or not (self.run.problems or self.run.refusals):
+                raise
+        except (KeyboardInterrupt, SystemExit, GeneratorExit):
+            self._aborted = True
+            raise
+        finally:
+            if not (self._aborted or self._stack.signals):
+                with suppress(StepError, Stopped):
+                    self.stop()
+
+    def _close(self, *, evaluate: bool) -> None:
+        run = self.run
+        with run.monitor.uninterrupted():
+            if self._stack.signals:
+                run.monitor.cancel()  # ends a step in another thread
+                run.interrupted = run.cut_short = True
+                run.problems.append(f"interrupted by {self._stack.signals[0]}")
+            with self._stack.step_lock:
+                self._aborted = True
+                self._watching.close()
+                try:
+                    self._try(self._roll_back)
+                    if evaluate:
+                        self._try(self._run_final_checks)
+                finally:
+                    self._try(self._clean_up)
+            run.trigger = run.monitor.trigger
+            self._hand_over_health()
+        if evaluate:
+            self._evaluate()
+
+    def _try(self, step: Callable[[], None]) -> None:
+        try:
+            step()
+        except Exception as error:
+            self._record(error)
+
+    def _roll_back(self) -> None:
+        blocks = self._stack.blocks
+        for inner in reversed(blocks[blocks.index(self) + 1 :]):
+            if inner.run.times.rollback_started == NEVER:
+                inner.run.problems.append(f"it was rolled back early, with the enclosing {self.run.experiment.name}")
+                inner._aborted = True
+                inner._try(inner._roll_back)
+        recovery.roll_back(self.run)
+
+    def _roll_back_for_caller(self) -> None:
+        """Roll all faults back from a monitor's thread, because the caller's code goes on despite a stop condition."""
+        with self._stack.step_lock:
+            for block in reversed(self._stack.blocks):
+                block._try(block._roll_back)
+
+    @contextmanager
+    def _on_stack(self) -> Iterator[None]:
+        key = safety_session.cluster_key(self.run.context.cluster)
+        stack = self._stack = _stacks.setdefault(key, self._stack)
+        self.run.monitor = stack.monitor
+        with ExitStack() as scope:
+            if not stack.blocks:
+                scope.callback(_stacks.pop, key)
+                stack.signals = scope.enter_context(graceful_shutdown())
+                scope.enter_context(stack.monitor.interrupting())
+            stack.blocks.append(self)
+            scope.callback(stack.blocks.remove, self)
+            yield
+
+    def _other_runs(self) -> list[ExperimentRun]:
+        return [block.run for block in self._stack.blocks if block is not self]
+
+    def _account_for_others(self) -> None:
+        """Tell the context what other blocks have hit, or are prepared to."""
+        finished = [run for block in self._stack.blocks for run in block._inner_runs if run.times.healthy == NEVER]
+        if others := [run for run in self._other_runs() if run.times.healthy == NEVER] + finished:
+            self.run.context.other_faults = OtherFaults(
+                footprints=[footprint for run in others for footprint in run.injection.footprints],
+                nodes=frozenset(node for run in others for node in run.disrupted_nodes),
+                applications=frozenset(str(app) for run in others for app in run.context.applications),
+            )
+
+    def _hand_over_health(self) -> None:
+        """End the effects of this fault and its inner ones, or let the enclosing block wait for their applications."""
+        context = self.run.context
+        runs = [self.run, *self._inner_runs]
+        applications = [*context.applications, *context.awaited_applications]
+        if self.run.times.healthy < NEVER and not any(map(context.is_hit_by_others, applications)):
+            for run in runs:
+                run.times.effects_ended = run.clock.now()
+        elif position := self._stack.blocks.index(self):
+            enclosing = self._stack.blocks[position - 1]
+            injected = [run for run in runs if run.times.injected < NEVER]
+            enclosing._inner_runs += injected
+            enclosing.run.context.awaited_applications += [app for run in injected for app in run.context.applications]

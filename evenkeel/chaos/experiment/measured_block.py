@@ -1,0 +1,96 @@
+"""A block that Evenkeel's own probes measure, and that the policy's objectives judge."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from evenkeel.base import progress
+from evenkeel.base.crash import reporting_crashes
+from evenkeel.chaos.checks.corroboration import grafana
+from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.experiment.block import Block
+from evenkeel.chaos.experiment.conclusion import collection
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import (
+    baseline,
+    detection,
+    edge_faults,
+    final_checks,
+    own_traffic,
+    preflight,
+    probing,
+)
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
+from evenkeel.chaos.experiment.steps import recovery, stop_conditions
+from evenkeel.chaos.faults.fault_checks import Stage
+from evenkeel.chaos.safety.monitor import Condition
+
+
+class MeasuredBlock(Block):
+    """A block with probes of the API and the applications, and the traffic and writes that the settings ask for."""
+
+    def __init__(self, run: ExperimentRun, conditions: Sequence[Condition] = ()) -> None:
+        super().__init__(run, conditions)
+        self._measurement = Measurement()
+        self._probes = ProbeStatus(run, self._measurement)
+        self._conclusion: Conclusion | None = None
+
+    def conclusion(self) -> Conclusion:
+        """Return the measurements of the closed block, with the verdict on them. One that was aborted has none."""
+        return self._conclusion or collection.of_block(self.run, needs_probes=True)
+
+    def _check(self) -> None:
+        super()._check()
+        preflight.check(self.run, self._measurement)
+        preflight.build_prober(self.run)
+
+    def _prepare(self) -> None:
+        run, measurement = self.run, self._measurement
+        measurement.read_cpu_usage(run)  # other work shows best before the fault keeps the cluster busy
+        probing.start(run, measurement)  # returns when there is a baseline
+        own_traffic.start(run, measurement)
+        super()._prepare()
+        detection.read_baselines(run, measurement)
+        measurement.read_cpu_usage(run)
+        baseline.reestablish_if_broken(run, measurement)
+        detection.audit(run, measurement, Stage.BEFORE_INJECTION)
+
+    def _conditions(self) -> list[Condition]:
+        return [*stop_conditions.on_outage(self.run, self._probes.outage_over), *super()._conditions()]
+
+    def _verify(self) -> None:
+        detection.audit(self.run, self._measurement, Stage.BEFORE_EFFECT)
+        super()._verify()
+        detection.audit(self.run, self._measurement, Stage.IN_EFFECT)
+
+    def _observe(self) -> None:
+        recovery.observe(self.run, self._probes)
+        self._measurement.read_cpu_usage(self.run)
+        edge_faults.finish(self.run, self._measurement)
+
+    def _wait_healthy(self) -> None:
+        if problem := recovery.wait_healthy(self.run, self._probes):
+            self.run.problems.append(problem)
+        if not self.run.is_ending_early:
+            edge_faults.await_reconnections(self.run, self._measurement)
+            probing.cooldown(self.run)
+            own_traffic.finish(self.run, self._measurement)
+
+    def _run_final_checks(self) -> None:
+        final_checks.run_final_checks(self.run, self._measurement)
+
+    def _clean_up(self) -> None:
+        try:
+            self._measurement.stop()
+        finally:
+            super()._clean_up()
+
+    def _evaluate(self) -> None:
+        run = self.run
+        progress.report("evaluating")
+        with reporting_crashes():
+            self._conclusion = collection.collect(run, self._measurement)
+            config = run.profile.grafana.with_url(run.settings.grafana_url)
+            if config.url and (note := grafana.annotate(config, self._conclusion.result(), run.context.cluster)):
+                self._conclusion = self._conclusion.with_note(note)

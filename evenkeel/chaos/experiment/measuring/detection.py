@@ -1,0 +1,27 @@
+"""Runs the controls that must find a fault while it lasts, or its risk before it begins."""
+
+from __future__ import annotations
+
+from evenkeel.chaos.checks import audit_detection
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.faults.fault_checks import Stage, audited_controls
+
+
+def read_baselines(run: ExperimentRun, measurement: Measurement) -> None:
+    """Record what the controls find without the fault."""
+    for stage in (Stage.BEFORE_EFFECT, Stage.IN_EFFECT):
+        for control in audited_controls(run.fault.checks, stage):
+            measurement.control_baselines[control] = audit_detection.read_baseline(
+                run.context.cluster, run.profile, control
+            )
+
+
+def audit(run: ExperimentRun, measurement: Measurement, stage: Stage) -> None:
+    """Add a check for each control that must have a finding about the victim at this `stage`."""
+    is_risk = stage is Stage.BEFORE_INJECTION
+    about = run.victim.name if is_risk else run.victim.node
+    when = audit_detection.BEFORE_FAULT if is_risk else audit_detection.DURING_FAULT
+    for control in audited_controls(run.fault.checks, stage):
+        before = measurement.control_baselines.get(control)
+        run.checks.append(audit_detection.check(run.context.cluster, run.profile, control, about, when, before=before))

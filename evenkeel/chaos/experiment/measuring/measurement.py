@@ -1,0 +1,69 @@
+"""The live clients of a measured block, and what they have read so far."""
+
+from __future__ import annotations
+
+import msgspec
+
+from evenkeel.chaos.checks.audit_detection import ControlBaseline
+from evenkeel.chaos.checks.outage_limit import ClientLimits, ServiceClasses
+from evenkeel.chaos.clients.data.writer import Writer
+from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.clients.probes.user_probes import ProfileProbes
+from evenkeel.chaos.clients.traffic.objectives import Objectives
+from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
+from evenkeel.chaos.context.edges import EdgeObservation
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.result import Check
+from evenkeel.kube.clusters.pressure import CpuUsage
+
+
+class Measurement(msgspec.Struct):
+    """What the measuring steps share. Times are seconds on the monotonic clock, or `NEVER`."""
+
+    profile_probes: ProfileProbes = msgspec.field(default_factory=ProfileProbes)  # the policy's probes
+    service_classes: ServiceClasses = {}  # read in preflight, because the fault may take the API down
+    prober: Prober | None = None
+    clients: list[Client] = []  # the probe pods inside the cluster
+    unprobed_reasons: list[str] = []  # what is not measured from inside, and why
+    writer: Writer | None = None  # writes to the user's own database or queue
+    traffic: UserTraffic | None = None  # the user's own locustfile
+    objectives: Objectives | None = None
+
+    steady_since: float = NEVER  # every probe succeeded between this time and the injection
+    connections_reset: float = NEVER  # of a fault on edges; for a delay, when its observation ended
+    probed_until: float = NEVER
+
+    objective_checks: list[Check] = []
+    cpu_usage: list[CpuUsage | None] = []  # read between the phases
+    edge_observations: list[EdgeObservation] = []  # for each of the victim's edges, if the fault ran to its end
+    control_baselines: dict[str, ControlBaseline] = {}  # by control id: its findings before the fault
+    etcd_leadership: tuple[Raft | None, Raft | None] = (None, None)  # before and after
+
+    @property
+    def active_prober(self) -> Prober:
+        """The experiment's prober. Raises `LookupError` if none was started."""
+        if self.prober is None:
+            raise LookupError(
+                "can't measure availability: the process that sends this experiment's probe requests was not started"
+            )
+        return self.prober
+
+    def limits(self, run: ExperimentRun) -> ClientLimits:
+        """Return the longest outages that the probes and the locustfile's requests may have."""
+        stopped = run.fault.disruption.stopped_probes
+        return ClientLimits(run.profile, run.settings, run.fault.id, stopped, self.service_classes)
+
+    def read_cpu_usage(self, run: ExperimentRun) -> None:
+        """Record the CPU counters of the machine that the nodes share, if they share one."""
+        self.cpu_usage.append(run.context.cluster.cpu_usage())
+
+    def stop(self) -> None:
+        """Stop all clients. A second call does nothing."""
+        for client in (self.traffic, self.prober, *self.clients):
+            if client is not None:
+                client.stop()
+        if self.writer is not None:
+            self.writer.abandon()

@@ -1,0 +1,64 @@
+"""Checks that a fault can be measured, before anything is started."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from evenkeel.chaos.checks.outage_limit import read_classes
+from evenkeel.chaos.clients.probes import client, user_probes
+from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import clients
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.steps.preparation import NotStartedError, request_failed
+from evenkeel.chaos.safety import preflight, run_namespace
+from evenkeel.kube.artifacts.tools import ArtifactError
+from evenkeel.kube.rest import RestError
+
+
+def check(run: ExperimentRun, measurement: Measurement) -> None:
+    """Run the preflight checks of the clients, which change nothing.
+
+    Raises:
+        NotStartedError: The experiment must not start.
+    """
+    try:
+        if refusals := _define_probes(run, measurement):
+            raise preflight.RefusedError(refusals)
+        measurement.service_classes = read_classes(run.context, run.settings, run.profile)
+        traffic_preflight.check(run.settings)
+    except RestError as error:
+        raise request_failed(run, error) from error
+    except (user_probes.ProbeError, preflight.RefusedError, ValueError) as error:
+        raise NotStartedError(str(error)) from error
+
+
+def build_prober(run: ExperimentRun) -> None:
+    """Compile the in-cluster prober if this installation lacks it.
+
+    Raises:
+        NotStartedError: It can't be built.
+    """
+    try:
+        clients.build_prober(run)
+    except ArtifactError as error:
+        raise NotStartedError(str(error)) from error
+    except RestError as error:
+        raise request_failed(run, error) from error
+
+
+def _define_probes(run: ExperimentRun, measurement: Measurement) -> list[preflight.Refusal]:
+    """Resolve the user's probes, and return the permissions that they lack. Raises `ProbeError`, `RestError`."""
+    context = run.context
+    measurement.profile_probes = user_probes.from_profile(context, run.profile)
+    user_probes.from_options(context, run.settings)
+    clients.check(run, measurement)
+    needed = [
+        replace(permission, namespace=run_namespace.namespace(context.cluster))
+        for permission in client.SECRET_PERMISSIONS
+    ]
+    return (
+        preflight.require_permissions(context.rest, needed, context.cluster.confined_to)
+        if measurement.profile_probes.inside
+        else []
+    )

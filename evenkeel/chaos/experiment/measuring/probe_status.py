@@ -1,0 +1,105 @@
+"""What the clients of a measured block see while it runs."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+
+from evenkeel.base.result.model import EPISODE_GAP_S
+from evenkeel.chaos.checks import ongoing_outages
+from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
+from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
+from evenkeel.chaos.clients.prober.sample import Recording, Sample, SamplesError
+from evenkeel.chaos.experiment.measuring import clients
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.steps.recovery import Clients
+from evenkeel.chaos.history.poll_history import NEVER
+
+logger = logging.getLogger("evenkeel.experiments")
+
+
+@dataclass(frozen=True)
+class ProbeStatus(Clients):
+    """The state of the prober, the probe pods and the user's traffic."""
+
+    measurement: Measurement
+
+    def have_ended(self) -> bool:
+        return bool(self.measurement.active_prober.ended_early)
+
+    def have_recovered(self) -> bool:
+        # Clients that fall silent during an outage have not seen it end.
+        inside = clients.latest_recordings(self.run, self.measurement)
+        return self._targets_respond(inside, without=self.run.fault.disruption.stopped_probes)
+
+    def are_conclusive(self, recovered: float) -> bool:
+        traffic = self.measurement.traffic
+        return traffic is None or traffic.is_conclusive(self.run.times.injected, recovered)
+
+    def all_succeed(self) -> bool:
+        return self._targets_respond(clients.current_recordings(self.run, self.measurement))
+
+    def last_api_failure(self) -> float:
+        return max(
+            (
+                sample.scheduled
+                for recording in self._recordings()
+                for target in recording.targets
+                if target.kind.startswith("api-")
+                for sample in recording.samples[target.name]
+                if sample.outcome.conclusive and not sample.ok
+            ),
+            default=-NEVER,
+        )
+
+    def outage_over(self, limit_s: float) -> str:
+        """Describe an outage of more than `limit_s` seconds, or return an empty string.
+
+        Raises:
+            NoProbesError: It can't be measured.
+        """
+        run, measurement = self.run, self.measurement
+        prober = measurement.active_prober
+        if prober.ended_early:
+            raise ongoing_outages.NoProbesError(
+                f"the process that sends the probe requests exited early ({prober.ended_early}); "
+                "the outage cannot be measured"
+            )
+        if measurement.traffic is not None and run.times.injected < NEVER:
+            outage_s, request = measurement.traffic.longest_outage(run.times.injected)
+            if outage_s > limit_s:
+                return f"{request} has been out for {outage_s:.1f} s"
+        hit_nodes = clients.affected_nodes(run.fault, run.victim)
+        now = run.clock.now()
+        inside = [client.recording() for client in measurement.clients if client.node not in hit_nodes]
+        return ongoing_outages.exceeded(
+            [prober.recording(), *inside], limit_s, since=measurement.steady_since, now=now, ignored=OBSERVED_ONLY_KINDS
+        )
+
+    def _recordings(self) -> list[Recording]:
+        """Return the prober's recording so far, or nothing if the prober has ended or its file can't be read."""
+        if self.have_ended():
+            return []
+        try:
+            return [self.measurement.active_prober.recording()]
+        except (OSError, SamplesError) as error:  # the verdict says so
+            logger.debug("not measured: %s", error)
+            return []
+
+    def _targets_respond(self, inside: Sequence[Recording], without: Collection[str] = ()) -> bool:
+        """Return whether all targets have recovered, except those of the kinds in `without`. True if none is probed."""
+        return all(
+            _steady([sample for sample in recording.samples[target.name] if sample.outcome.conclusive])
+            for recording in (*self._recordings(), *inside)
+            for target in recording.targets
+            if target.kind not in without
+        )
+
+
+def _steady(samples: Sequence[Sample]) -> bool:
+    """Return whether a target has recovered. After repeated failures, a few successes in a row may be luck."""
+    recent = [sample for sample in samples if sample.scheduled > samples[-1].scheduled - EPISODE_GAP_S]
+    relapses = sum(earlier.ok and not later.ok for earlier, later in pairwise(recent))
+    return relapses <= 1 and all(sample.ok for sample in samples[-2 * SUCCESS_THRESHOLD :])

@@ -1,0 +1,42 @@
+"""The times of one fault."""
+
+from __future__ import annotations
+
+import time
+
+import msgspec
+
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.result import timestamp
+
+
+class FaultTimes(msgspec.Struct, kw_only=True):
+    """Seconds on the monotonic clock, and `NEVER` (infinity) for what has not happened."""
+
+    started: float = msgspec.field(default_factory=time.monotonic)  # preflight began
+    injected: float = NEVER  # the injection began
+    injection_finished: float = NEVER
+    proven: float = NEVER
+    rollback_started: float = NEVER  # also set for a fault that needs no rollback
+    rollback_finished: float = NEVER
+    healthy: float = NEVER  # apart from what the faults of enclosing blocks have hit
+    effects_ended: float = NEVER  # the fault's own applications had stayed healthy, which an enclosing fault may delay
+
+
+class Clock:
+    """The monotonic clock that all measurements use, with a fixed offset to the wall clock for display."""
+
+    def __init__(self) -> None:
+        self._offset = time.time() - time.monotonic()
+
+    def now(self) -> float:
+        """Return the monotonic time in seconds."""
+        return time.monotonic()
+
+    def to_unix_time(self, monotonic_s: float) -> float:
+        """Convert a monotonic time to Unix time."""
+        return monotonic_s + self._offset
+
+    def format_timestamp(self, monotonic_s: float) -> str:
+        """Format a monotonic time as a timestamp for run.json."""
+        return timestamp(self.to_unix_time(monotonic_s))

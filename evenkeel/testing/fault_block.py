@@ -1,0 +1,125 @@
+"""The object that `chaos.fault` yields, and how the end of its block reaches the test."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.base.result.model import Verdict
+from evenkeel.chaos.experiment.block import Block, StepError
+from evenkeel.chaos.experiment.conclusion import collection
+from evenkeel.chaos.faults.observers import recovery_steps
+from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.safety.interrupt import MESSAGE, Interrupted
+
+
+class FaultBlock:
+    """A fault that is in place, or prepared, within a `with` statement. `Chaos.fault` yields it."""
+
+    def __init__(self, block: Block) -> None:
+        self._block = block
+        self._run = block.run
+
+    def __repr__(self) -> str:
+        return f"<{self._run.experiment.name} of {self._run.victim}>"
+
+    @property
+    def pods(self) -> list[str]:
+        """The names of the pods that were chosen. It is empty for a fault on anything else, such as a node."""
+        victim = self._run.victim
+        return list(victim.names) if victim.kind in ("Pod", "Pods") else []
+
+    @property
+    def nodes(self) -> list[str]:
+        """The names of the nodes that were chosen, or of those that run the chosen pods."""
+        return list(self._run.victim.nodes)
+
+    @property
+    def times(self) -> FaultTimes:
+        """When each step happened, as readings of `time.monotonic`."""
+        return self._run.times
+
+    def start(self) -> None:
+        """Inject a fault that was prepared with `start=False`, and return when it is proven.
+
+        The blast radius is checked again first. The test fails if that refuses the fault, or if it can't be proven.
+
+        Raises:
+            RuntimeError: The fault was started or stopped before.
+        """
+        __tracebackhide__ = True
+        if min(self.times.injected, self.times.rollback_started) < NEVER:
+            raise RuntimeError(f"{self} can't start twice or after its end; pass start=False to choose the moment")
+        self._block.recheck()
+        _inject(self._block)
+
+    def wait_for_recovery(self, *, within_s: float | None = None) -> None:
+        """Wait until Kubernetes has done what it can while the fault lasts: replace pods, or finish a rollout or drain.
+
+        The test fails if that takes longer than `within_s` seconds from the injection; each fault has a default.
+
+        Raises:
+            RuntimeError: The fault is not in place.
+        """
+        __tracebackhide__ = True
+        run = self._run
+        if self.times.proven == NEVER or self.times.rollback_started < NEVER:
+            raise RuntimeError(f"{self} is not in place; wait for the recovery within its block, after its start")
+        if within_s is not None:
+            run.experiment = replace(run.experiment, observe_s=(0, within_s))
+        self._block.wait_for_recovery()
+        timeout_s = run.experiment.observe_s[1]
+        deadline = self.times.injection_finished + timeout_s
+        steps = recovery_steps(run.fault.observers, run.observed)
+        missing = [step.description for step in steps if step.poller and (step.at or NEVER) > deadline]
+        if missing or not run.recovered:
+            detail = f"; not seen in time: {'; '.join(missing)}" if missing else ""
+            pytest.fail(f"no recovery from {self} within {timeout_s:g} s{detail}")
+
+    def stop(self) -> None:
+        """Roll the fault back and wait for a healthy cluster now, instead of at the end of the block."""
+        __tracebackhide__ = True
+        self._block.stop()
+
+
+@contextmanager
+def entered(block: Block, *, start: bool, record: Callable[[Block], None]) -> Iterator[FaultBlock]:
+    """Run a test's code within `block`, and fail the test unless the fault was proven and has ended well.
+
+    An exception of that code comes first, and gets the block's own problems as a note. `record` gets the closed block.
+    """
+    __tracebackhide__ = True
+    try:
+        with block.opened():
+            block.prepare()
+            if start:
+                _inject(block)
+            yield FaultBlock(block)
+    except (pytest.skip.Exception, pytest.xfail.Exception):
+        if not (block.run.problems or block.run.trigger):  # a skip must not hide a rollback that failed
+            raise
+    except BaseException as error:
+        if problem := _problem(block):
+            error.add_note(problem)
+        raise
+    finally:
+        record(block)
+    if block.run.interrupted:
+        raise Interrupted(MESSAGE)
+    if problem := _problem(block):
+        pytest.fail(problem, pytrace=False)
+
+
+def _inject(block: Block) -> None:
+    block.start()
+    if block.run.times.proven == NEVER:
+        raise StepError(block, "; ".join(block.run.problems))
+
+
+def _problem(block: Block) -> str:
+    result = collection.of_block(block.run).result()
+    return "" if result.verdict == Verdict.PASS else f"{result.name}: {result.reason}"
