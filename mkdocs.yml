@@ -55,6 +55,7 @@ nav:
       - reference/policy-keys.md
       - reference/profiles.md
       - reference/access.md
+      - reference/python-api.md
       - reference/reports.md
       - reference/run-json.md
       - reference/exit-codes.md

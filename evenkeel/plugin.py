@@ -22,6 +22,7 @@ PARTS = (
     "evenkeel.chaos.plugin",
     "evenkeel.chaos.load.plugin",
     "evenkeel.report.recorder",
+    "evenkeel.testing",
 )
 """The modules of the pytest plugins that `--evenkeel` loads."""
 

@@ -101,20 +101,29 @@ def _agrees(config: pytest.Config, name: str, value: object) -> bool:
     return kubeconfig.absolute(Path(str(value))) == kubeconfig.absolute(Path(ours or kubeconfig.default_file()))
 
 
+class Origin:
+    """What `--kubeconfig` and the current context meant when pytest started, before a fixture could change either."""
+
+    def __init__(self, config: pytest.Config) -> None:
+        named = config.getoption("evenkeel_kubeconfig")
+        self.named_file = kubeconfig.absolute(Path(named).expanduser()) if named else None
+        self.current_identity = _identity(clusters.BY_KUBECONFIG)
+
+
 class ClusterChoice:
-    """The cluster that the options select when pytest starts. Nothing here contacts it.
+    """The cluster that the options select when pytest starts, or once it has been created. Nothing here contacts it.
 
     Raises:
         ClusterError: The cluster can't be found.
     """
 
-    def __init__(self, config: pytest.Config, provider: str) -> None:
+    def __init__(self, config: pytest.Config, provider: str, origin: Origin) -> None:
         self._config = config
         self._provider = provider
-        self._named_file = config.getoption("evenkeel_kubeconfig")
+        self._named_file = origin.named_file
         self._named_context = config.getoption("evenkeel_context")
         self._default_file = kubeconfig.default_file()
-        self._current_identity = _identity(clusters.BY_KUBECONFIG)
+        self._current_identity = origin.current_identity
         self._cluster = clusters.open_cluster(provider, self._named_file, self._named_context)
         context, server, _ = kubeconfig.entries(self._cluster.kubeconfig, self._cluster.context)
         self._server = str(server["server"]).rstrip("/")

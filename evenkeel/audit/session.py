@@ -37,6 +37,10 @@ ENVIRONMENT_KEY = pytest.StashKey[Environment]()
 """Where a caller that has already rendered `--manifests` puts the environment to audit."""
 
 
+class ClusterNotFoundError(pytest.UsageError):
+    """The options are valid, but select a cluster that does not exist, or not yet."""
+
+
 class AuditSession:
     """The state of one run. `open` validates the options; the cluster's snapshot is read on first use."""
 
@@ -44,6 +48,7 @@ class AuditSession:
         self.config = config
         self.input = Input(InputOptions(cluster=NO_CLUSTER))  # until the options are read
         self.choice: cluster_choice.ClusterChoice | None = None
+        self._origin: cluster_choice.Origin | None = None
         self.outcomes: list[Outcome] = []
         self.classifier = FindingClassifier()  # until the failure matrix has been estimated
         self.part: Part | None = None
@@ -69,8 +74,11 @@ class AuditSession:
         try:
             if self.choice is None and options.provider != NO_CLUSTER:
                 check_single_source(options)
-                self.choice = cluster_choice.ClusterChoice(self.config, options.provider)
-        except (InputError, ClusterError, OSError, ValueError) as error:
+                self._origin = self._origin or cluster_choice.Origin(self.config)
+                self.choice = cluster_choice.ClusterChoice(self.config, options.provider, self._origin)
+        except ClusterError as error:
+            raise ClusterNotFoundError(one_line(str(error))) from error
+        except (InputError, OSError, ValueError) as error:
             raise pytest.UsageError(one_line(str(error))) from error
         if self.choice is None and self.option("allow_disruption"):
             raise pytest.UsageError("--allow-disruption needs a cluster: --cluster=lab or --kubeconfig=FILE")

@@ -8,43 +8,41 @@ Enable it with `pytest_plugins = ["evenkeel.testing"]` in the top conftest.py:
             eventually(lambda: db.primary() != old, within_s=60)
 
 The tests are skipped unless pytest gets `--allow-disruption` and a cluster.
+
+PYTEST_DONT_REWRITE: pytest would warn if a conftest.py both imports and enables this module.
 """
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Iterator
+from importlib import import_module
+from typing import TYPE_CHECKING
 
-import pytest
+pytest_plugins = ["evenkeel.testing.plugin"]
 
-from evenkeel.testing.api import Chaos
-from evenkeel.testing.fault_block import FaultBlock
-from evenkeel.testing.outcome import Outcome, RequestStats
+__all__ = ["Chaos", "Expect", "FaultBlock", "Outcome", "RequestStats", "Workload", "Workloads", "control"]
 
-__all__ = ["Chaos", "FaultBlock", "Outcome", "RequestStats", "chaos"]
+MODULES = {
+    "Chaos": "evenkeel.testing.api",
+    "FaultBlock": "evenkeel.testing.fault_block",
+    "Outcome": "evenkeel.testing.outcome",
+    "RequestStats": "evenkeel.testing.outcome",
+    "control": "evenkeel.audit.control",
+    "Expect": "evenkeel.audit.expect",
+    "Workloads": "evenkeel.kube.snapshot.views.workloads",
+    "Workload": "evenkeel.kube.snapshot.views.workloads",
+}
+"""Where each name is defined, in the order of the reference. Enabling the plugin must not import the engine."""
 
-pytest_plugins = ["evenkeel.guest"]
+if TYPE_CHECKING:
+    from evenkeel.audit.control import control
+    from evenkeel.audit.expect import Expect
+    from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
+    from evenkeel.testing.api import Chaos
+    from evenkeel.testing.fault_block import FaultBlock
+    from evenkeel.testing.outcome import Outcome, RequestStats
+else:
 
-
-@pytest.fixture
-def chaos(request: pytest.FixtureRequest) -> Iterator[Chaos]:
-    """Provide a `Chaos` for the selected cluster. The test is skipped without `--allow-disruption`."""
-    from evenkeel.audit.pytest_options import usable_flag
-
-    config = request.config
-    if not config.getoption("evenkeel_allow_disruption", default=False):
-        permission, context = usable_flag(config, "allow_disruption"), usable_flag(config, "context")
-        pytest.skip(f"it disrupts a cluster: permit that with {permission} {context}=NAME")
-    monkey = sys.modules.get("gevent.monkey")
-    if monkey is not None and monkey.is_module_patched("threading"):
-        pytest.fail(
-            "gevent has replaced the threads that guard a fault: pass the locustfile's path instead of importing it",
-            pytrace=False,
-        )
-    from evenkeel.audit.plugin import get_session
-    from evenkeel.chaos import plugin
-    from evenkeel.chaos.experiment import runner
-
-    settings = plugin.prepare(config)
-    yield Chaos(settings, request, before_fault=get_session(config).check_target)
-    runner.clean_up(settings)
+    def __getattr__(name: str) -> object:
+        if name not in MODULES:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return getattr(import_module(MODULES[name]), name)

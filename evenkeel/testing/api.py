@@ -27,9 +27,11 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
+from evenkeel.kube.kubeconfig import contexts
 from evenkeel.kube.rest import Rest
 from evenkeel.testing.fault_block import FaultBlock, entered
 from evenkeel.testing.outcome import Outcome
+from evenkeel.testing.running_test import RunningTest
 
 ZONE_FAULT = "F-09"
 _HEADLINES = {
@@ -40,14 +42,27 @@ _HEADLINES = {
 
 
 class Chaos:
-    """Runs faults for one test. Get it from the fixture `chaos`."""
+    """Runs faults and clients on one cluster. Tests, and fixtures of any scope, get it from the fixture `chaos`."""
 
     def __init__(
-        self, settings: Settings, request: pytest.FixtureRequest, before_fault: Callable[[], None] = lambda: None
+        self,
+        settings: Settings,
+        request: pytest.FixtureRequest | RunningTest,
+        before_fault: Callable[[], None] = lambda: None,
     ) -> None:
         self._settings = settings
         self._request = request
         self._before_fault = before_fault
+
+    @property
+    def kubeconfig(self) -> Path:
+        """The cluster's kubeconfig, for Helm or kr8s. If $KUBECONFIG lists several files, this is that list."""
+        return self._settings.open_cluster().kubeconfig
+
+    @property
+    def context(self) -> str:
+        """The cluster's context. Always pass it with `kubeconfig`, whose current context may be another."""
+        return self._settings.context or contexts(self.kubeconfig)[0]
 
     def fault(
         self,

@@ -1,6 +1,6 @@
 """Somebody answers for every service: a control of a team's own."""
 
-from evenkeel.audit.control import control
+from evenkeel.testing import control
 
 
 @control(

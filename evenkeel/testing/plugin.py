@@ -1,0 +1,122 @@
+"""The fixture `chaos` and its hooks. Without `--allow-disruption` or `--run-dir`, they do not import the engine."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Generator, Iterator
+from typing import TYPE_CHECKING
+
+import pytest
+
+from evenkeel.audit import pytest_options
+from evenkeel.testing.running_test import ITEM_KEY, RunningTest
+
+if TYPE_CHECKING:
+    from evenkeel.testing.api import Chaos
+
+
+@pytest.fixture(scope="session")
+def chaos(pytestconfig: pytest.Config) -> Iterator[Chaos]:
+    """Provide a `Chaos` to tests and to fixtures of any scope. They are skipped without `--allow-disruption`."""
+    if not pytestconfig.getoption("evenkeel_allow_disruption"):
+        pytest.skip(f"it disrupts a cluster: {_how_to_permit(pytestconfig)}")
+    _refuse_gevent()
+    from evenkeel.audit.plugin import get_session
+    from evenkeel.chaos.experiment import runner
+    from evenkeel.testing import cluster_setup
+    from evenkeel.testing.api import Chaos
+
+    def before_fault() -> None:
+        _refuse_gevent()
+        get_session(pytestconfig).check_target()
+
+    try:
+        settings = cluster_setup.connect(pytestconfig)
+    except pytest.UsageError as error:
+        raise pytest.fail.Exception(str(error), pytrace=False) from None
+    yield Chaos(settings, RunningTest(pytestconfig), before_fault)
+    runner.clean_up(settings)
+
+
+def _how_to_permit(config: pytest.Config) -> str:
+    permission, context = (pytest_options.usable_flag(config, name) for name in ("allow_disruption", "context"))
+    return f"permit that with {permission} {context}=NAME"
+
+
+def _refuse_gevent() -> None:
+    monkey = sys.modules.get("gevent.monkey")
+    if monkey is not None and monkey.is_module_patched("threading"):
+        pytest.fail(
+            "gevent has replaced the threads that guard a fault: pass the locustfile's path instead of importing it",
+            pytrace=False,
+        )
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Register Evenkeel's command-line options."""
+    pytest_options.add_options(parser)
+
+
+def _is_asked_for(config: pytest.Config, option: str) -> bool:
+    """Return whether the option is set, and is not handled by the plugins that `--evenkeel` loads."""
+    if config.pluginmanager.has_plugin("evenkeel.audit.plugin") or config.getoption("collectonly"):
+        return False
+    return bool(config.getoption(f"evenkeel_{option}"))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_sessionstart(session: pytest.Session) -> None:
+    """Choose the cluster, and start the report if one is wanted. Raises `pytest.UsageError` for invalid options."""
+    config = session.config
+    if _is_asked_for(config, "allow_disruption"):
+        from evenkeel.testing import cluster_setup
+
+        if cluster_setup.choose(config) and _is_asked_for(config, "run_dir"):
+            cluster_setup.connect(config)  # the report describes the cluster
+    if _is_asked_for(config, "run_dir"):
+        from evenkeel.report import recorder
+
+        recorder.start(config)
+
+
+def pytest_report_header(config: pytest.Config) -> list[str]:
+    """Name the cluster that faults would hit."""
+    if not _is_asked_for(config, "allow_disruption"):
+        return []
+    from evenkeel.audit import plugin
+
+    name = config.getoption("evenkeel_context") or config.getoption("evenkeel_cluster")
+    return plugin.pytest_report_header(config) or [f"evenkeel: cluster {name} does not exist yet (disruption allowed)"]
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_finish(session: pytest.Session) -> None:
+    """Connect if a selected test injects faults, so that a mistake is a `pytest.UsageError` before any test runs."""
+    config = session.config
+    pytest_options.check_short_flags(config)
+    has_faults = any("chaos" in getattr(item, "fixturenames", ()) for item in session.items)
+    if not (has_faults and _is_asked_for(config, "allow_disruption")):
+        return
+    from evenkeel.testing import cluster_setup
+
+    if not cluster_setup.awaits_fixture(config):
+        cluster_setup.connect(config)
+    if config.getoption("allure_report_dir", default=None) and not _is_asked_for(config, "run_dir"):
+        _add_faults_to_allure(config)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
+    """Remember the test that runs."""
+    item.config.stash[ITEM_KEY] = item
+    return (yield)
+
+
+def _add_faults_to_allure(config: pytest.Config) -> None:
+    from evenkeel.report import origin
+    from evenkeel.report.allure_plugin import AllureResults
+    from evenkeel.report.recorder import Recorder
+    from evenkeel.report.writer import RunWriter
+
+    # This recorder is not registered as a plugin, so the exit code remains pytest's.
+    AllureResults(config, Recorder(config, RunWriter(None, origin.collect((), "")))).register()

@@ -1,0 +1,27 @@
+"""Tells a `Chaos` that outlives its first test which test is running."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+ITEM_KEY = pytest.StashKey[pytest.Item]()
+
+
+@dataclass(frozen=True)
+class RunningTest:
+    """Stands in for the `request` of whichever test pytest is setting up, calling or tearing down."""
+
+    config: pytest.Config
+
+    @property
+    def node(self) -> pytest.Item:
+        """The test."""
+        return self.config.stash[ITEM_KEY]
+
+    @property
+    def path(self) -> Path:
+        """The test's file."""
+        return self.node.path

@@ -1,0 +1,34 @@
+"""Shows progress on pytest's terminal while the output of tests is captured."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from contextlib import nullcontext, suppress
+
+import pytest
+
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.wording import printable
+
+
+def line_writer(config: pytest.Config) -> Callable[[str], None]:
+    """Return a function with which any thread can show a line. It shows nothing with `-q`, or without a terminal."""
+    reporter = config.pluginmanager.get_plugin("terminalreporter")
+    capture = config.pluginmanager.get_plugin("capturemanager")
+    if reporter is None or config.get_verbosity() < 0:
+        return lambda _: None
+    # Suspending the capture for each line would take output from a test that is running in another thread.
+    try:
+        with capture.global_and_fixture_disabled() if capture else nullcontext():
+            file = os.fdopen(os.dup(reporter._tw._file.fileno()), "w", errors="replace")
+    except OSError:
+        return lambda _: None
+    config.add_cleanup(file.close)
+
+    def write(line: str) -> None:
+        with suppress(OSError, ValueError):  # a closed terminal must not prevent a rollback
+            file.write(f"\n{printable(redact.text(line))} ")  # pytest has begun a line, and ends it with the outcome
+            file.flush()
+
+    return write
