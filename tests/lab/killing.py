@@ -50,6 +50,7 @@ class Plan:
     paused_s: float = 0.0  # 0: killed
     awake_s: float = 0.0
     in_order: bool = False  # ended with Ctrl-C after the pause
+    command: tuple[str, ...] = ()  # instead of `evenkeel prove --fault`
 
     def __str__(self) -> str:
         what = f"{self.experiment}:{self.target}" if self.target else self.experiment
@@ -106,7 +107,8 @@ class Runner:
         state.mkdir(parents=True, exist_ok=True)
         self.log = (state / "runner.log").open("wb")
         self.process = subprocess.Popen(
-            [
+            plan.command
+            or [
                 *(sys.executable, "-m", "evenkeel", "prove", "--fault", plan.experiment, "--allow-disruption"),
                 *(["--target", plan.target] if plan.target else []),
                 *_named(cluster),
