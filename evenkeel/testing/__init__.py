@@ -17,11 +17,25 @@ from collections.abc import Iterator
 
 import pytest
 
+from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.testing.api import Chaos
+from evenkeel.testing.clients import Client, Figures, Writes
 from evenkeel.testing.fault_block import FaultBlock
 from evenkeel.testing.outcome import Outcome, RequestStats
+from evenkeel.testing.waiting import eventually
 
-__all__ = ["Chaos", "FaultBlock", "Outcome", "RequestStats", "chaos"]
+__all__ = [
+    "Chaos",
+    "Client",
+    "FaultBlock",
+    "Figures",
+    "InstantSample",
+    "Outcome",
+    "RequestStats",
+    "Writes",
+    "chaos",
+    "eventually",
+]
 
 pytest_plugins = ["evenkeel.guest"]
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +16,10 @@ from msgspec.structs import replace
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.pytest_options import is_set, usable_flag
 from evenkeel.base.result.model import Experiment, Verdict
+from evenkeel.chaos.clients.functions.caller import name_of
+from evenkeel.chaos.clients.functions.read_back import ReadBack
+from evenkeel.chaos.clients.functions.schedule import Schedule
+from evenkeel.chaos.clients.traffic import locustfile as locustfiles
 from evenkeel.chaos.context.application import resolve
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -27,8 +32,11 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
+from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
+from evenkeel.testing.clients import Client, FunctionClient, LocustClient, Writes, outage_over, running
 from evenkeel.testing.fault_block import FaultBlock, entered
+from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
 
 ZONE_FAULT = "F-09"
@@ -48,6 +56,8 @@ class Chaos:
         self._settings = settings
         self._request = request
         self._before_fault = before_fault
+        self._clients: list[Client] = []  # also those whose blocks have ended
+        self._metrics = Metrics(settings)
 
     def fault(
         self,
@@ -85,11 +95,98 @@ class Chaos:
         run = preparation.open_run(experiment, settings, fault)
         # A limit on outages protects the application whether or not the test has a client for it.
         block_type = MeasuredBlock if stop_conditions.outage_limit_s(run) else Block
-        return entered(block_type(run, [stop_conditions.on_watchdog(run)]), start=start, record=self._record)
+        on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
+        return entered(
+            block_type(run, [stop_conditions.on_watchdog(run), *on_outage]), start=start, record=self._record
+        )
 
     def _record(self, block: Block) -> None:
         result = collection.of_block(block.run).result()
         self._request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))
+
+    def client(
+        self, call: Callable[[], object], *, rate: float = 10, timeout_s: float = 5, name: str | None = None
+    ) -> AbstractContextManager[Client]:
+        """Call a function again and again during a `with` statement, and record what it experiences.
+
+        The block begins after the first success, and the test fails if there is none. Within a fault's block, it
+        begins after the first call, which may fail.
+
+        Calls don't overlap, so one connection can serve them all. The exception is a plain function that exceeds
+        `timeout_s`: it is left behind in its thread while the calls go on. An async one is cancelled. All async
+        functions share one event loop, which is not the test's, so they must open their connections themselves.
+
+        Args:
+            call: A plain or async function. It fails by raising an exception or returning False. Any other value is a
+                success, even a response with status 500.
+            rate: The calls a second. There are fewer while a call takes longer than the interval.
+            timeout_s: The seconds after which a call has failed, whether or not it returns.
+            name: Its name in messages and reports. The default is the function's.
+
+        Raises:
+            ValueError: `rate` or `timeout_s` is not a positive, finite number.
+        """
+        schedule = Schedule(name or name_of(call), lambda _: call(), rate, timeout_s)
+        return running(FunctionClient(schedule), self._clients)
+
+    def writes(
+        self, write: Callable[[int], object], *, read_back: ReadBack, rate: float = 10, timeout_s: float = 5
+    ) -> AbstractContextManager[Writes]:
+        """Write consecutive numbers during a `with` statement, as a `client` that also finds lost and duplicated ones.
+
+        The first number is random and fits a signed 32-bit column, so rows that other tests have left don't matter.
+
+        Args:
+            write: Stores the number that it gets. If it succeeds, the write is acknowledged.
+            read_back: Returns every stored number once for each copy, as integers, texts or rows of one column. It is
+                called when `lost` or `duplicated` is read, and again for 5 seconds while it fails or a write is absent.
+            rate: The writes a second.
+            timeout_s: The seconds after which a write has failed. It may still be stored.
+
+        Raises:
+            ValueError: `rate` or `timeout_s` is not a positive, finite number.
+        """
+        return running(Writes(write, read_back, rate, timeout_s), self._clients)
+
+    def locust(
+        self,
+        locustfile: str | Path,
+        *,
+        host: str | None = None,
+        users: int | None = None,
+        spawn_rate: float | None = None,
+    ) -> AbstractContextManager[Client]:
+        """Run a locustfile during a `with` statement, with or without a fault.
+
+        The block begins when all users run and, outside a fault's block, each request has succeeded. The test fails if
+        that does not happen, if Locust or a user stops, or if a task raises an exception without a failed request.
+        Omitted arguments come from pytest's options, and then from `traffic` in the policy, as does the timeout.
+
+        Args:
+            locustfile: Its path, relative to the test's file.
+            host: The host for its users.
+            users: The number of users.
+            spawn_rate: The users that start each second.
+
+        Raises:
+            ValueError: `users` or `spawn_rate` is out of range.
+        """
+        path = str(self._request.path.parent / locustfile)
+        settings = self._settings_with(
+            locustfile=path, locust_host=host, locust_users=users, locust_spawn_rate=spawn_rate
+        )
+        traffic = locustfiles.configured(settings, settings.load_profile())
+        assert traffic is not None
+        return running(LocustClient(traffic, locustfiles.default_host(settings)), self._clients)
+
+    def query(self, promql: str) -> list[InstantSample]:
+        """Evaluate a PromQL expression now, and return its series, each with `labels` and a `value`.
+
+        The list is empty only if Prometheus says that nothing matches. The test fails if no Prometheus is configured,
+        or if it is unreachable, rejects the expression or has only a part of the data.
+        """
+        __tracebackhide__ = True
+        return self._metrics.query(promql)
 
     def assert_survives(
         self,

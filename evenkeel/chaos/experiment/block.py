@@ -50,6 +50,12 @@ class _Stack:
 _stacks: dict[tuple[str, ...], _Stack] = {}
 
 
+def is_any_fault_in_effect() -> bool:
+    """Return whether an open block has injected its fault, and has not seen the cluster healthy since."""
+    times = [block.run.times for stack in _stacks.values() for block in stack.blocks]
+    return any(each.injected < NEVER and each.healthy == NEVER for each in times)
+
+
 class Block:
     """One fault, from its preflight until the cluster is healthy again.
 

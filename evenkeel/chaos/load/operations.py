@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
 import msgspec
+
+from evenkeel.chaos.history.writes import DUPLICATED, LOST, anomalies
 
 
 class Operation(msgspec.Struct, frozen=True, kw_only=True):
@@ -44,14 +45,14 @@ def count_outcomes(operations: Sequence[Operation], stored_keys: Sequence[str]) 
 
     `stored_keys` has the key of each stored operation, once for every copy.
     """
-    copies = Counter(stored_keys)
     acknowledged = [operation for operation in operations if operation.acknowledged]
+    found = anomalies((operation.key for operation in acknowledged), stored_keys)
     return {
         "acknowledged": len(acknowledged),
         "given-up": len(operations) - len(acknowledged),
         "retried": sum(operation.attempts > 1 for operation in operations),
-        "lost": sum(not copies[operation.key] for operation in acknowledged),
-        "doubled": sum(count > 1 for count in copies.values()),
+        "lost": len(found[LOST]),
+        "doubled": len(found[DUPLICATED]),
         "longest": max(
             (operation.seconds for operation in acknowledged), default=0.0
         ),  # seconds, all tries of one together

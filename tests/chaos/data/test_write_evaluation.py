@@ -12,8 +12,6 @@ from hypothesis import strategies as st
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.chaos.clients.data import evaluation
 from evenkeel.chaos.clients.data.evaluation import (
-    DUPLICATED,
-    LOST,
     OUT_OF_ORDER,
     REFUSED_BUT_STORED,
     coverage_gaps,
@@ -22,6 +20,7 @@ from evenkeel.chaos.clients.data.evaluation import (
     verdict,
 )
 from evenkeel.chaos.clients.data.history import Outcome
+from evenkeel.chaos.history.writes import DUPLICATED, LOST
 from tests.chaos.data.histories import acknowledged, history, stored, writes
 
 OK = Outcome.ACKNOWLEDGED

@@ -25,9 +25,8 @@ from evenkeel.chaos.clients.data.history import (
     WriterEnd,
 )
 from evenkeel.chaos.clients.data.linearizable import SearchLimitError, find_violation
+from evenkeel.chaos.history.writes import LOST, anomaly_of
 
-LOST = "acknowledged but lost"
-DUPLICATED = "there more than once"
 OUT_OF_ORDER = "out of order"
 REFUSED_BUT_STORED = "refused, but there"
 MAX_LISTED_WRITES = 5  # writes that are listed for each kind of anomaly
@@ -67,12 +66,15 @@ class WriteSummary(msgspec.Struct, kw_only=True):
 ABSENT, STORED, STORED_OUT_OF_ORDER, STORED_REPEATEDLY = range(4)
 """How a write was read back: not at all; once; once, but after a later write of its client; several times."""
 ANOMALIES = {
-    (Outcome.ACKNOWLEDGED, ABSENT): LOST,
+    **{
+        (outcome, state): anomaly_of(acknowledged=outcome is Outcome.ACKNOWLEDGED, copies=copies)
+        for outcome in Outcome
+        for copies, state in enumerate((ABSENT, STORED, STORED_REPEATEDLY))
+    },
     # A write without a response may still be in flight, and be stored after its client's next write.
     (Outcome.ACKNOWLEDGED, STORED_OUT_OF_ORDER): OUT_OF_ORDER,
     (Outcome.REFUSED, STORED): REFUSED_BUT_STORED,
     (Outcome.REFUSED, STORED_OUT_OF_ORDER): REFUSED_BUT_STORED,
-    **{(outcome, STORED_REPEATEDLY): DUPLICATED for outcome in Outcome},
 }
 OUTCOMES = list(Outcome)
 

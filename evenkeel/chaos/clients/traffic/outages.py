@@ -1,6 +1,6 @@
-"""Computes the outage and latency of one named request of a locustfile.
+"""Computes the outage and latency of the calls of one name: a request of a locustfile, or a function.
 
-Locust's users wait for each response, so a service that hangs gets no requests and fails none. An outage therefore has
+These clients wait for each response, so a service that hangs gets no requests and fails none. An outage therefore has
 two bounds. It lasted at least as long as requests kept failing or waiting, and at most as long as none succeeded. A
 request fails by the first bound and passes by the second; in between it is unknown.
 """
@@ -33,7 +33,7 @@ from evenkeel.chaos.clients.prober.partial import (
     MIN_OUTAGE_WINDOWS,
     PartialOutage,
 )
-from evenkeel.chaos.clients.traffic.recording import Request
+from evenkeel.chaos.history.calls import Call
 
 KIND = "traffic"
 MIN_REQUESTS = 3  # of one name during the fault
@@ -47,31 +47,38 @@ class Period(msgspec.Struct, frozen=True, kw_only=True):
     start: float
     end: float  # of the rollback, or of the scenario
     rollback: float | None = None  # when a rollback began that may have ended an outage
+    injected: float | None = None  # the zero of the timeline, for a client that may have started later
     format_timestamp: Callable[[float], str]
 
 
-def split(requests: Sequence[Request], start: float, timeout_s: float) -> tuple[list[Request], list[Request]]:
+def split(requests: Sequence[Call], start: float, timeout_s: float) -> tuple[list[Call], list[Call]]:
     """Return the requests whose outcome was decided before `start`, and the others."""
-    before: list[Request] = []
-    after: list[Request] = []
+    before: list[Call] = []
+    after: list[Call] = []
     for request in requests:
         (before if min(request.end, request.start + timeout_s) < start else after).append(request)
     return before, after
 
 
-def failing_s(requests: Sequence[Request]) -> float:
+def failing_s(requests: Sequence[Call]) -> float:
     """Return the seconds of the longest outage that the requests prove, total or partial."""
     return max([_partial_outage(requests, MIN_OUTAGE_WINDOWS).seconds, *map(_span_s, _failure_runs(requests))])
 
 
-def is_failing(requests: Sequence[Request], at: float, within_s: float) -> bool:
+def longest_silence_s(requests: Sequence[Call], start: float, end: float) -> float:
+    """Return the most seconds without a success, from `start` until `end` or the last success after it."""
+    successes = sorted(request.end for request in requests if not request.error)
+    return max(later - earlier for earlier, later in pairwise([start, *successes, end]))
+
+
+def is_failing(requests: Sequence[Call], at: float, within_s: float) -> bool:
     """Return whether one of the last requests before `at` failed, or any within the `within_s` seconds before it."""
     sent = [request for request in requests if request.start <= at]
     recent = [request for request in sent if request.end > at - within_s]
     return any(request.error for request in (*sent[-SUCCESS_THRESHOLD:], *recent))
 
 
-def describe_failures(requests: Sequence[Request]) -> str:
+def describe_failures(requests: Sequence[Call]) -> str:
     """Return the most frequent errors, such as "12 × status 503"."""
     errors = Counter(request.error for request in requests if request.error)
     return ", ".join(f"{count} × {error}" for error, count in errors.most_common(3))
@@ -83,7 +90,7 @@ def disturbed(experiment: Experiment) -> list[Target]:
 
 
 def measure(
-    name: str, requests: Sequence[Request], period: Period, until: float, *, limit_s: float | None, timeout_s: float
+    name: str, requests: Sequence[Call], period: Period, until: float, *, limit_s: float | None, timeout_s: float
 ) -> Target:
     """Return the result for the `requests` of one name, which are in the order of their start and known `until` then.
 
@@ -92,8 +99,7 @@ def measure(
     baseline, affected = split(requests, period.start, timeout_s)
     runs = _failure_runs(affected)
     longest_s = max(map(_span_s, runs), default=0.0)
-    successes = sorted(request.end for request in affected if not request.error)
-    silence_s = max(later - earlier for earlier, later in pairwise([period.start, *successes, until]))
+    silence_s = longest_silence_s(affected, period.start, until)
     partial = _partial_outage(affected, MIN_OUTAGE_WINDOWS)
     if partial.seconds <= longest_s:
         partial = PartialOutage()
@@ -142,11 +148,11 @@ def measure(
         latency=Latency(
             before=_quantiles(baseline), during=_quantiles(during), after=_quantiles(affected[len(during) :])
         ),
-        timeline=_timeline(requests, period.start),
+        timeline=_timeline(requests, period.start if period.injected is None else period.injected),
     )
 
 
-def _doubt(affected: Sequence[Request], sent_during: int, silence_s: float, limit_s: float, *, cut_short: bool) -> str:
+def _doubt(affected: Sequence[Call], sent_during: int, silence_s: float, limit_s: float, *, cut_short: bool) -> str:
     """Return why requests that prove no outage over the limit do not rule one out either, or an empty string."""
     if cut_short:
         return f"it still failed at the rollback or at the end ({describe_failures(affected)})"
@@ -161,15 +167,15 @@ def _doubt(affected: Sequence[Request], sent_during: int, silence_s: float, limi
     return ""
 
 
-def _failure_runs(requests: Sequence[Request]) -> list[list[Request]]:
+def _failure_runs(requests: Sequence[Call]) -> list[list[Call]]:
     return [list(run) for failed, run in groupby(requests, key=lambda request: bool(request.error)) if failed]
 
 
-def _span_s(run: Sequence[Request]) -> float:
+def _span_s(run: Sequence[Call]) -> float:
     return max(request.end for request in run) - run[0].start
 
 
-def _total_s(runs: Sequence[Sequence[Request]]) -> float:
+def _total_s(runs: Sequence[Sequence[Call]]) -> float:
     """Return the seconds that the runs cover. They overlap where requests hang."""
     total_s = 0.0
     covered_until = -math.inf
@@ -180,7 +186,7 @@ def _total_s(runs: Sequence[Sequence[Request]]) -> float:
     return total_s
 
 
-def _partial_outage(requests: Sequence[Request], min_failures: int) -> PartialOutage:
+def _partial_outage(requests: Sequence[Call], min_failures: int) -> PartialOutage:
     """Return the longest time in which requests kept failing between successes, like `chaos.prober.partial`.
 
     The requests have no fixed rate, so failures belong together if they are close in time or in the order of requests.
@@ -202,15 +208,15 @@ def _partial_outage(requests: Sequence[Request], min_failures: int) -> PartialOu
     return longest
 
 
-def _quantiles(requests: Sequence[Request]) -> Quantiles:
+def _quantiles(requests: Sequence[Call]) -> Quantiles:
     ordered = sorted(request.duration_s for request in requests if not request.error)
     if not ordered:
         return Quantiles()
     return Quantiles(p50_s=quantile(ordered, 0.5), p99_s=quantile(ordered, 0.99), max_s=ordered[-1])
 
 
-def _timeline(requests: Sequence[Request], zero: float) -> list[Bucket]:
-    buckets: dict[int, list[Request]] = defaultdict(list)
+def _timeline(requests: Sequence[Call], zero: float) -> list[Bucket]:
+    buckets: dict[int, list[Call]] = defaultdict(list)
     for request in requests:
         buckets[math.floor((request.start - zero) / BUCKET_S)].append(request)
     timeline = []

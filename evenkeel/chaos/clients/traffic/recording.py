@@ -10,6 +10,7 @@ import msgspec
 from msgspec import Struct
 
 from evenkeel.base.confidentiality import redact
+from evenkeel.chaos.history.calls import Call
 
 # One Python process uses one core at most; locust itself warns at 90 %. On a shared machine a process can be
 # starved at a much lower use, which shows as late timers.
@@ -18,19 +19,10 @@ MAX_TIMER_LAG_S = 0.25
 MAX_SATURATED_TIME_FRACTION = 0.1  # of the time in which the generator may be limited
 
 
-class Request(Struct, frozen=True, array_like=True, gc=False, tag="request"):
-    """A request. `error` is empty if it succeeded."""
+class Request(Call, frozen=True, array_like=True, tag="request"):
+    """A call as Locust reports it."""
 
-    name: str
-    start: float
-    duration_s: float
-    error: str = ""
     in_on_start: bool = False
-
-    @property
-    def end(self) -> float:
-        """The time of the response or the error."""
-        return self.start + self.duration_s
 
 
 class Status(Struct, frozen=True, array_like=True, tag="status"):
@@ -119,9 +111,11 @@ class Recording(Struct):
 
     def awaits_response(self, sent_before: float, timeout_s: float) -> bool:
         """Return whether a request that was sent before that time may still succeed or fail."""
-        if self.until < sent_before:
-            return True
-        return any(self.until - timeout_s <= start < sent_before for _, start in self.statuses[-1].pending)
+        return self.until < sent_before or any(start < sent_before for start in self.in_flight(timeout_s))
+
+    def in_flight(self, timeout_s: float) -> list[float]:
+        """Return the start of each request that has neither ended nor timed out."""
+        return [start for status in self.statuses[-1:] for _, start in status.pending if status.at - start <= timeout_s]
 
 
 def is_cpu_bound(statuses: Sequence[Status]) -> bool:

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections import Counter
+from collections.abc import Collection
+from itertools import dropwhile, pairwise
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -20,9 +23,11 @@ from evenkeel.chaos.clients.traffic.recording import (
     MAX_SATURATED_TIME_FRACTION,
     Recording,
     Request,
+    Status,
     is_cpu_bound,
     saturated_fraction,
 )
+from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target
 
 CHECK_NAME = "locustfile"
@@ -50,12 +55,8 @@ class UserTraffic:
         self._early_end = ""
         self._stopped = False
 
-    def wait_for_baseline(self) -> None:
-        """Wait until all users run, and each request has been seen to work.
-
-        Raises:
-            LocustfileError: The traffic does not work even without a disruption.
-        """
+    def wait_for_users(self) -> None:
+        """Wait until all users run. Raises `LocustfileError` if they don't."""
         traffic = self._traffic
         self._locust.wait_imported()
         for _ in attempts(traffic.users / traffic.spawn_rate + START_TIMEOUT_S, POLL_S):
@@ -65,7 +66,16 @@ class UserTraffic:
                 break
         else:
             raise LocustfileError(traffic, f"only {users} of {traffic.users} users got through on_start and still run")
-        started = recording.until
+
+    def wait_for_baseline(self) -> None:
+        """Wait until all users run, and each request has been seen to work.
+
+        Raises:
+            LocustfileError: The traffic does not work even without a disruption.
+        """
+        traffic = self._traffic
+        self.wait_for_users()
+        started = self._locust.recording().until
         for _ in attempts(MAX_SAMPLE_WAIT_S + traffic.timeout_s, POLL_S):
             recording = self._working_recording()
             counts = [len(requests) for requests in self._evaluated(recording).values()]
@@ -102,6 +112,28 @@ class UserTraffic:
     def _evaluated(self, recording: Recording) -> dict[str, list[Request]]:
         by_name = recording.by_name(self._traffic.timeout_s)
         return {name: requests for name, requests in by_name.items() if self._is_evaluated(name)}
+
+    def history(self, start: float) -> CallHistory:
+        """Return the requests so far, for running traffic whose warm-up ended at `start`."""
+        traffic = self._traffic
+        recording = self._locust.recording()
+        named = recording.by_name(traffic.timeout_s)
+        calls = [Call(name, each.start, each.duration_s, each.error) for name in named for each in named[name]]
+        statuses = list(dropwhile(lambda status: status.users < traffic.users, recording.statuses))
+        problems = [self._locust.exit_reason or recording.error]
+        problems += self._user_problems(recording, statuses, named, max_blocked_s=traffic.timeout_s)
+        if is_cpu_bound(statuses):
+            problems.append(f"Locust uses a whole core: {CPU_HINT}")
+        if (silent_s := time.monotonic() - recording.until) > MAX_SAMPLE_WAIT_S:
+            problems.append(f"Locust reported nothing in the last {silent_s:.0f} s")
+        return CallHistory(
+            sorted(calls, key=lambda call: call.start),
+            start,
+            recording.until,
+            recording.in_flight(traffic.timeout_s),
+            [(last.at, status.at) for last, status in pairwise(statuses) if status.timer_lag_s > outages.RESOLUTION_S],
+            "; ".join(filter(None, problems)),
+        )
 
     def longest_outage(self, since: float) -> tuple[float, str]:
         """Return the seconds and the name of the longest outage that is proven so far.
@@ -203,24 +235,31 @@ class UserTraffic:
 
     def _problems(self, recording: Recording, period: outages.Period, targets: list[Target]) -> list[str]:
         """Return the reasons why failures may have gone unnoticed."""
-        traffic = self._traffic
         statuses = [status for status in recording.statuses if status.at >= period.start]
         problems = [reason] if (reason := self._early_end or recording.error) else []
         if not statuses:
             return problems or ["Locust reported nothing during the disruption"]
-        if (users := min(status.users for status in statuses)) < traffic.users:
-            problems.append(f"{traffic.users - users} of them stopped")
-        blocked_s = max(status.blocked_s for status in statuses)
-        if self._limit_s is not None and blocked_s > max(self._limit_s, traffic.timeout_s):
-            problems.append(f"a user waited {blocked_s:.0f} s for something other than an HTTP request")
+        max_blocked_s = math.inf if self._limit_s is None else max(self._limit_s, self._traffic.timeout_s)
+        problems += self._user_problems(recording, statuses, [target.name for target in targets], max_blocked_s)
         if self._limit_s is None:  # the fault is meant to cause an outage, but not one that outlasts it
             problems += [
                 f"{name} still failed at the end"
                 for name, requests in self._evaluated(recording).items()
                 if outages.is_failing(requests, recording.until, outages.RESOLUTION_S)
             ]
+        return problems
+
+    def _user_problems(
+        self, recording: Recording, statuses: list[Status], names: Collection[str], max_blocked_s: float
+    ) -> list[str]:
+        """Return how the users have failed without reporting a failed request."""
+        problems = []
+        if (stopped := max((self._traffic.users - status.users for status in statuses), default=0)) > 0:
+            problems.append(f"{stopped} of the users stopped")
+        if (blocked_s := max((status.blocked_s for status in statuses), default=0.0)) > max_blocked_s:
+            problems.append(f"a user waited {blocked_s:.0f} s for something other than an HTTP request")
         exceptions = Counter(exception.description for exception in recording.exceptions)
         problems += [f"a task raised {description} ({count} ×)" for description, count in exceptions.most_common(3)]
-        if any(target.name == OTHER_NAMES and self._is_evaluated(target.name) for target in targets):
+        if OTHER_NAMES in names and self._is_evaluated(OTHER_NAMES):
             problems.append(TOO_MANY_NAMES)
         return problems

@@ -1,0 +1,155 @@
+"""The figures of a client, as pure functions of its history. Each raises `NotMeasuredError` rather than guess."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from itertools import pairwise
+from statistics import fmean, median
+
+from msgspec import Struct
+
+from evenkeel.chaos.clients.prober.latency import quantile
+from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
+from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.history.calls import Call, CallHistory, by_name
+from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.poll_history import NEVER
+
+JITTER_S = 0.25  # by which a busy machine may delay a call
+MORE_CALLS_HINT = "make more calls a second, or let the block last longer"
+
+
+class NotMeasuredError(Exception):
+    """The history does not show a figure. The message says why, and what to do."""
+
+
+class Span(Struct, frozen=True):
+    """The time to which a figure refers. Only successes that lie wholly within `in_effect` are counted."""
+
+    history: CallHistory
+    start: float
+    end: float
+    in_effect: tuple[float, float] = (-NEVER, NEVER)
+
+
+def span_of(history: CallHistory, fault: FaultTimes | None = None) -> Span:
+    """Return the whole time of a client, or that in which a fault may have affected it."""
+    if fault is None:
+        return Span(history, history.start, history.end)
+    if fault.proven == NEVER:
+        raise NotMeasuredError("the fault has not started, or was not proven")
+    last_step = max(at for at in (fault.proven, fault.rollback_finished, fault.healthy) if at < NEVER)
+    if history.start > fault.injected or history.end < last_step:
+        raise NotMeasuredError(
+            "the client did not run throughout the fault; "
+            "put its block around the fault's, or read its figures without during()"
+        )
+    return Span(history, fault.injected, min(fault.effects_ended, history.end), (fault.proven, fault.rollback_started))
+
+
+def errors(span: Span) -> dict[str, int]:
+    """Return how often each error occurred, the most frequent first."""
+    _require_no_stall(span.history, span.start, span.end)
+    return dict(Counter(call.error for call in _calls(span) if call.error).most_common())
+
+
+def succeeded(span: Span) -> int:
+    """Return the number of successes. It is 0 only if a call failed, or waited for much longer than usual."""
+    start, end = span.in_effect
+    calls = [call for call in _calls(span) if call.end >= start and call.start <= end]
+    if count := sum(not call.error and start <= call.start and call.end <= end for call in calls):
+        return count
+    _require_no_stall(span.history, max(start, span.start), min(end, span.end))
+    usual_s = median([call.duration_s for call in span.history.between(-NEVER, span.start)] or [NEVER])
+    if not any(call.error or min(call.end, end) - max(call.start, start) > 2 * usual_s + JITTER_S for call in calls):
+        raise NotMeasuredError(f"no call began and ended while the fault was in place; {MORE_CALLS_HINT}")
+    return 0
+
+
+def success_rate(span: Span) -> float:
+    """Return the share of successes among the calls that were made, or that a failing call kept from being made.
+
+    Without the latter, a service that hangs for half of the time would seem to fail hardly any call.
+    """
+    _require_no_stall(span.history, span.start, span.end)
+    calls = _calls(span)
+    intervals = [later.start - call.start for call, later in pairwise(span.history.calls) if not call.error]
+    interval_s = fmean(intervals or [NEVER]) or NEVER
+    next_starts = [*(call.start for call in calls[1:]), span.end]
+    not_made = sum(
+        max(0, round((min(call.end, next_start) - max(call.start, span.start)) / interval_s) - 1)
+        for call, next_start in zip(calls, next_starts, strict=True)
+        if call.error
+    )
+    return sum(not call.error for call in calls) / (len(calls) + not_made)
+
+
+def latency_s(span: Span, share: float) -> float:
+    """Return the seconds that `share` (0 to 1) of the successful calls did not exceed."""
+    calls = _calls(span)
+    if durations := sorted(call.duration_s for call in calls if not call.error):
+        return quantile(durations, share)
+    raise NotMeasuredError(f"no call succeeded ({outages.describe_failures(calls)})")
+
+
+def max_outage_s(span: Span) -> float:
+    """Return an upper bound of the longest outage, total or partial. One that outlasts the span counts in full.
+
+    A name whose calls failed or waited is measured by itself, so that the successes of other names don't hide that.
+    """
+    calls = _calls(span)
+    later = by_name(call for call in span.history.calls if call.start > span.end)
+    longest_s = outages.longest_silence_s(calls, span.start, span.end)
+    for name, named in by_name(calls).items():
+        if any(call.error or call.duration_s > outages.RESOLUTION_S for call in named):
+            named += _until_recovery(named, later.get(name, ()))
+            longest_s = max(longest_s, outages.failing_s(named), outages.longest_silence_s(named, span.start, span.end))
+    return longest_s
+
+
+def succeeding(history: CallHistory, since: float) -> bool | None:
+    """Return whether the calls from `since` on succeed, or None if it is too early to tell."""
+    if history.problem:
+        raise NotMeasuredError(history.problem)
+    recent = history.between(since, NEVER)
+    if any(call.error for call in recent):
+        return False
+    if not recent or recent[-1].start < since or not history.is_complete(recent[0].end):
+        return None
+    return not any(named[-1].error for named in by_name(history.calls).values())
+
+
+def _until_recovery(calls: Sequence[Call], later: Sequence[Call]) -> Sequence[Call]:
+    """Return those of the `later` calls that it took to end an outage at the end of `calls`."""
+    recent = list(calls[-SUCCESS_THRESHOLD:])
+    for count, call in enumerate(later):
+        if not any(each.error for each in recent):
+            return later[:count]
+        recent = [*recent[1:], call]
+    if recent[-1].error:
+        raise NotMeasuredError(
+            f"the outage of {recent[-1].name} had not ended ({recent[-1].error}); "
+            "wait for that within the client's block, with eventually(client.succeeding, within_s=...)"
+        )
+    return later
+
+
+def _calls(span: Span) -> list[Call]:
+    history = span.history
+    if history.problem:
+        raise NotMeasuredError(history.problem)
+    if not history.is_complete(span.end):
+        raise NotMeasuredError("a call was still in flight when the client was interrupted")
+    if calls := history.between(span.start, span.end):
+        return calls
+    raise NotMeasuredError(f"no call was made in those {span.end - span.start:.1f} s; {MORE_CALLS_HINT}")
+
+
+def _require_no_stall(history: CallHistory, start: float, end: float) -> None:
+    for began, ended in history.stalls:
+        if began < end and ended > start:
+            raise NotMeasuredError(
+                f"the client itself did not run for {ended - began:.1f} s, so calls were not made; "
+                "give the test more CPU, or assert on max_outage_s, which includes that time"
+            )

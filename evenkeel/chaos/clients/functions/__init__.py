@@ -1,0 +1,1 @@
+"""Clients that are functions of a test's author."""

@@ -1,0 +1,152 @@
+"""Calls somebody else's function, plain or async, so that a call that never returns can be left behind."""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import inspect
+import threading
+import time
+from collections.abc import Awaitable, Callable
+from concurrent.futures import Future
+from functools import partial
+from queue import SimpleQueue
+from typing import Any
+
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.timing.waiting import SIGNAL_POLL_S
+
+MAX_THREADS = 100  # of one caller
+MAX_ERROR_LENGTH = 300
+BLOCKED_LOOP_S = 1.0
+
+
+def name_of(function: Callable[..., object]) -> str:
+    """Return a function's name. Its `repr` might show credentials among its arguments."""
+    if isinstance(function, partial):
+        return name_of(function.func)
+    return getattr(function, "__name__", type(function).__name__)
+
+
+def describe(error: BaseException) -> str:
+    """Return the type and the message of an exception on one line, without credentials."""
+    message = " ".join(redact.message(str(error)).split())[:MAX_ERROR_LENGTH]
+    return f"{type(error).__name__}: {message}" if message else type(error).__name__
+
+
+class _SharedLoop:
+    """The event loop of all async functions, so that they can share connections.
+
+    It can't be the loop of an async test, which stands still while a fault is injected or rolled back.
+    """
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._responsive = threading.Event()
+
+    def get(self) -> asyncio.AbstractEventLoop:
+        """Return the loop, or a new one if a call that was cancelled still blocks it."""
+        with self._lock:
+            if self._loop is None or not self._responsive.wait(BLOCKED_LOOP_S):
+                self._loop = asyncio.new_event_loop()
+                self._responsive.set()
+                threading.Thread(target=self._loop.run_forever, name="evenkeel-loop", daemon=True).start()
+            return self._loop
+
+    def cancel(self, task: asyncio.Task[None]) -> None:
+        loop = task.get_loop()
+        loop.call_soon_threadsafe(task.cancel)
+        if loop is self._loop:
+            self._responsive = threading.Event()
+            loop.call_soon_threadsafe(self._responsive.set)
+
+
+_shared_loop = _SharedLoop()
+
+
+class Attempt:
+    """One call. When it has `ended`, on the monotonic clock, it has a `value` or an `error`."""
+
+    def __init__(self, function: Callable[[], object]) -> None:
+        self.value: Any = None
+        self.error: BaseException | None = None
+        self.ended = float("inf")
+        self._function = function
+        self._done = threading.Event()
+        self._task: asyncio.Task[None] | None = None
+        self._abandoned = False
+
+    def ends_by(self, deadline: float) -> bool:
+        """Wait until the call ends or the monotonic clock reaches `deadline`. Return whether it ended in time."""
+        while (left_s := deadline - time.monotonic()) > 0 and not self._done.wait(min(left_s, SIGNAL_POLL_S)):
+            pass
+        return self.ended <= deadline
+
+    def _run(self) -> None:
+        try:
+            self.value = self._function()
+            if inspect.isawaitable(self.value):
+                asyncio.run_coroutine_threadsafe(self._await(self.value), _shared_loop.get()).result()
+            elif isinstance(self.value, Future):
+                self.value = self.value.result()
+        except BaseException as error:  # pytest's outcomes are not `Exception`s
+            self.error = error
+        self.ended = time.monotonic()
+        self._done.set()
+
+    async def _await(self, awaitable: Awaitable[object]) -> None:
+        self._task = asyncio.current_task()
+        try:
+            if self._abandoned:
+                asyncio.ensure_future(awaitable).cancel()
+                return
+            while inspect.isawaitable(self.value):
+                self.value = await self.value
+        except BaseException as error:  # SystemExit would end the loop
+            self.error = error
+
+    def _abandon(self) -> None:
+        self._abandoned = True
+        if self._task is not None and not self._task.done():
+            _shared_loop.cancel(self._task)
+
+
+class Caller:
+    """Makes one call at a time, all in the same thread until that is released. No thread delays the process's exit."""
+
+    def __init__(self) -> None:
+        self._context = contextvars.copy_context()
+        self._threads: list[threading.Thread] = []
+        self._queue: SimpleQueue[Attempt | None] | None = None
+        self._latest: Attempt | None = None
+
+    @property
+    def is_exhausted(self) -> bool:
+        """Whether so many calls have never returned that no further one may start."""
+        self._threads = [thread for thread in self._threads if thread.is_alive()]
+        return self._queue is None and len(self._threads) >= MAX_THREADS
+
+    def start(self, function: Callable[[], object]) -> Attempt:
+        """Begin a call. The previous one must have ended, or have been left behind with `close`."""
+        if self._queue is None:
+            self._queue = SimpleQueue()
+            work = partial(self._context.copy().run, _work, self._queue)
+            self._threads.append(threading.Thread(target=work, name="evenkeel-call", daemon=True))
+            self._threads[-1].start()
+        self._latest = Attempt(function)
+        self._queue.put(self._latest)
+        return self._latest
+
+    def close(self) -> None:
+        """Release the thread. A call in flight is cancelled if it is async, and otherwise left behind."""
+        if self._queue is not None:
+            self._queue.put(None)
+        if self._latest is not None:
+            self._latest._abandon()
+        self._queue = self._latest = None
+
+
+def _work(queue: SimpleQueue[Attempt | None]) -> None:
+    while attempt := queue.get():
+        attempt._run()

@@ -1,0 +1,78 @@
+"""Reads numbered writes back with a function of the test's author."""
+
+from __future__ import annotations
+
+import inspect
+import secrets
+import time
+from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Sequence
+from contextlib import closing
+from typing import Any
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.clients.figures import NotMeasuredError
+from evenkeel.chaos.clients.functions.caller import Caller, describe
+from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.writes import LOST, anomalies
+
+ReadBack = Callable[[], Iterable[Any] | AsyncIterable[Any] | Awaitable[Iterable[Any]]]
+
+RETRY_S = 5.0  # for a connection that the fault has broken, or a replica that is behind
+POLL_S = 0.5
+MIN_TIMEOUT_S = 60.0
+
+
+def first_number() -> int:
+    """Return a random number, so that others' rows can't stand in for lost ones. Its successors fit 32 signed bits."""
+    return 10**9 + secrets.randbelow(10**9)
+
+
+def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: float) -> dict[str, list[int]]:
+    """Return the numbers of the lost and of the duplicated ones among `writes`, which are numbered from `first`.
+
+    Raises:
+        NotMeasuredError: No write was acknowledged, or they can't be read.
+    """
+    numbers = range(first, first + len(writes))
+    acknowledged = [number for number, write in zip(numbers, writes, strict=True) if not write.error]
+    if not acknowledged:
+        raise NotMeasuredError("no write was acknowledged, so none could be lost")
+    timeout_s = max(timeout_s, MIN_TIMEOUT_S)
+    found, problem = None, ""
+    with closing(Caller()) as caller:
+        for _ in attempts(RETRY_S, POLL_S):
+            attempt = caller.start(lambda: _numbers(read_back()))
+            if not attempt.ends_by(time.monotonic() + timeout_s):
+                problem = f"no response within {timeout_s:g} s"
+                break
+            if attempt.error is not None:
+                problem = describe(attempt.error)
+                continue
+            stored: list[int] = [number for number in attempt.value if number in numbers]
+            found = anomalies(acknowledged, stored)
+            if not found[LOST]:
+                break
+    if found is None:
+        raise NotMeasuredError(f"read_back fails ({problem}); it must work at the time when the figure is read")
+    return found
+
+
+def _numbers(rows: Any) -> object:
+    """Return the numbers in what `read_back` has returned, or an awaitable of them."""
+    if inspect.isawaitable(rows) or (isinstance(rows, AsyncIterable) and not isinstance(rows, Iterable)):
+        return _awaited_numbers(rows)
+    if isinstance(rows, str | bytes):
+        raise TypeError("it returns one text; split that into its numbers")
+    return [_number(row) for row in rows]
+
+
+async def _awaited_numbers(rows: Any) -> object:
+    return _numbers(await rows if inspect.isawaitable(rows) else [row async for row in rows])
+
+
+def _number(row: Any) -> int:
+    is_row = isinstance(row, Sequence) and not isinstance(row, str | bytes) and len(row) == 1
+    try:
+        return int(row[0] if is_row else row)
+    except (TypeError, ValueError):  # their messages quote the data
+        raise TypeError(f"it returns a {type(row).__name__} that is not a number") from None

@@ -1,0 +1,128 @@
+"""Calls a function at a steady rate, and records the calls."""
+
+from __future__ import annotations
+
+import inspect
+import math
+import threading
+import time
+from collections.abc import Callable
+from contextlib import closing
+from functools import partial
+
+from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe
+from evenkeel.chaos.clients.traffic.outages import RESOLUTION_S
+from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.poll_history import NEVER
+
+TICK_S = 0.05
+
+
+class Schedule:
+    """Calls `function` with each call's index in the history, one call at a time, at most `rate` times a second.
+
+    Missed calls are not made up for, which would cause a burst after an outage.
+
+    Raises:
+        ValueError: `rate` or `timeout_s` is not a positive, finite number.
+    """
+
+    def __init__(self, name: str, function: Callable[[int], object], rate: float, timeout_s: float) -> None:
+        if not (0 < rate < math.inf and 0 < timeout_s < math.inf):
+            raise ValueError(f"client {name} has rate={rate} and timeout_s={timeout_s}: give finite numbers above 0")
+        self.name = name
+        self.interval_s = 1 / rate
+        self.timeout_s = timeout_s
+        self.last_exception: BaseException | None = None
+        self._function = function
+        self._caller = Caller()
+        self._thread = threading.Thread(target=self._run, name="evenkeel-schedule", daemon=True)
+        self._finishing = threading.Event()
+        self._lock = threading.Lock()
+        self._calls: list[Call] = []
+        self._in_flight: tuple[float, ...] = ()
+        self._stalls: list[tuple[float, float]] = []
+        self._problem = ""
+        self._last_tick = self._end = NEVER
+
+    def start(self) -> None:
+        """Begin with the first call."""
+        self._last_tick = time.monotonic()
+        self._thread.start()
+
+    def finish(self) -> None:
+        """Wait for the call in flight. If the last call failed, make one more, to see whether the outage is over."""
+        self._finishing.set()
+        while self._thread.is_alive():
+            self._thread.join(TICK_S)
+
+    def stop(self) -> None:
+        """End the history now, and make no further call."""
+        with self._lock:
+            self._end = min(self._end, time.monotonic())
+        self._finishing.set()
+
+    def history(self, start: float) -> CallHistory:
+        """Return the calls so far, for a client whose warm-up ended at `start`."""
+        with self._lock:
+            end = min(self._end, time.monotonic())
+            stalls = [*self._stalls, *self._stall_until(end)]
+            return CallHistory(self._calls[:], start, end, self._in_flight, stalls, self._problem)
+
+    def _run(self) -> None:
+        try:
+            with closing(self._caller):
+                due = time.monotonic()
+                while not self._finishing.wait(min(TICK_S, due - self._tick())):
+                    if (now := time.monotonic()) >= due:
+                        due = max(due + self.interval_s, now + self.interval_s / 2)
+                        self._call()
+                if self._calls and self._calls[-1].error:
+                    self._call()
+        except Exception as error:
+            self._problem = f"the client has stopped: {describe(error)}"
+
+    def _call(self) -> None:
+        with self._lock:
+            if self._end < NEVER:
+                return
+            start = time.monotonic()
+            if self._caller.is_exhausted:
+                self._calls.append(Call(self.name, start, 0.0, "not made: too many earlier calls have never returned"))
+                return
+            self._in_flight = (start,)
+            attempt = self._caller.start(partial(self._function, len(self._calls)))
+        deadline = start + self.timeout_s
+        while (now := self._tick()) < deadline and not attempt.ends_by(min(deadline, now + TICK_S)):
+            if self._end < NEVER:
+                return
+        if attempt.ends_by(deadline):
+            self.last_exception = attempt.error
+            call = Call(self.name, start, attempt.ended - start, _error(attempt))
+        else:
+            self._caller.close()
+            call = Call(self.name, start, self.timeout_s, f"no response within {self.timeout_s:g} s")
+        with self._lock:
+            self._calls.append(call)
+            self._in_flight = ()
+
+    def _tick(self) -> float:
+        """Record that this thread runs, and return the time."""
+        with self._lock:
+            now = time.monotonic()
+            self._stalls += self._stall_until(now)
+            self._last_tick = now
+        return now
+
+    def _stall_until(self, now: float) -> list[tuple[float, float]]:
+        return [(self._last_tick, now)] if now - self._last_tick > max(RESOLUTION_S, self.interval_s) else []
+
+
+def _error(attempt: Attempt) -> str:
+    """Return why a call has failed, or an empty string. Raises `TypeError` if the function has not done its work."""
+    if attempt.error is not None:
+        return describe(attempt.error)
+    value = attempt.value
+    if inspect.isgenerator(value) or inspect.isasyncgen(value) or inspect.isroutine(value):
+        raise TypeError(f"it returns a {type(value).__name__}, whose code never runs; run that within the function")
+    return "returned False" if value is False else ""

@@ -1,0 +1,55 @@
+"""What a client has experienced. Times are seconds on the monotonic clock."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+
+from msgspec import Struct
+
+
+class Call(Struct, frozen=True, gc=False):
+    """A request, or a call of a function, whose outcome is known. `error` is empty if it succeeded."""
+
+    name: str
+    start: float
+    duration_s: float
+    error: str = ""
+
+    @property
+    def end(self) -> float:
+        """The time of the response, the error or the timeout."""
+        return self.start + self.duration_s
+
+
+class CallHistory(Struct, frozen=True):
+    """The calls of one client in the order of their start. Those that ended before `start` were its warm-up."""
+
+    calls: Sequence[Call]
+    start: float
+    end: float
+    in_flight: Sequence[float] = ()  # the start of each call that has no outcome yet
+    stalls: Sequence[tuple[float, float]] = ()  # from when to when the client itself did not run
+    problem: str = ""  # why failures may have gone unnoticed at any time
+
+    @classmethod
+    def of(cls, calls: Iterable[Call]) -> CallHistory:
+        """Return the history that lasts from the first of `calls` to the last."""
+        ordered = sorted(calls, key=lambda call: call.start)
+        return cls(ordered, ordered[0].start, max(call.end for call in ordered)) if ordered else cls((), 0.0, 0.0)
+
+    def between(self, start: float, end: float) -> list[Call]:
+        """Return the calls that were in flight at any time from `start` to `end`."""
+        return [call for call in self.calls if call.end >= start and call.start <= end]
+
+    def is_complete(self, until: float) -> bool:
+        """Return whether every call that began before that time has an outcome."""
+        return self.end >= until and all(start >= until for start in self.in_flight)
+
+
+def by_name(calls: Iterable[Call]) -> dict[str, list[Call]]:
+    """Group calls by their name, keeping their order."""
+    groups = defaultdict(list)
+    for call in calls:
+        groups[call.name].append(call)
+    return dict(groups)

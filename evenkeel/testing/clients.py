@@ -1,0 +1,373 @@
+"""The objects that `chaos.client`, `chaos.writes` and `chaos.locust` yield."""
+
+from __future__ import annotations
+
+import time
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from typing import Protocol, TypeVar
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.base.profile.fields import Traffic
+from evenkeel.base.result.model import Target
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.clients import figures
+from evenkeel.chaos.clients.figures import NotMeasuredError, Span
+from evenkeel.chaos.clients.functions import read_back
+from evenkeel.chaos.clients.functions.caller import name_of
+from evenkeel.chaos.clients.functions.schedule import Schedule
+from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
+from evenkeel.chaos.clients.traffic.user_traffic import MAX_SAMPLE_WAIT_S, UserTraffic
+from evenkeel.chaos.experiment.block import is_any_fault_in_effect
+from evenkeel.chaos.history.calls import Call, CallHistory, by_name
+from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.writes import DUPLICATED, LOST
+
+T = TypeVar("T")
+AnyClient = TypeVar("AnyClient", bound="Client")
+
+POLL_S = 0.05
+MIN_WARM_UP_S = 3.0
+_MISTAKES = (NameError, ImportError, AttributeError, TypeError)  # in the function itself: no fault explains them
+
+
+class HasTimes(Protocol):
+    """A fault or a change, such as a `FaultBlock`."""
+
+    @property
+    def times(self) -> FaultTimes: ...
+
+
+class Figures:
+    """What a client has experienced, in its whole block or during one fault.
+
+    Reading a figure that was not measured fails the test. Within the client's block, a figure covers the time until
+    now, and reading it waits for the calls in flight.
+    """
+
+    def __init__(self, name: str, read: Callable[[bool], CallHistory], fault: HasTimes | None = None) -> None:
+        self.name = name
+        self._read = read  # its argument says whether to wait for the calls in flight
+        self._fault = fault
+
+    @staticmethod
+    def of(name: str, calls: Iterable[Call]) -> Figures:
+        """Return the figures of calls that were recorded elsewhere."""
+        history = CallHistory.of(calls)
+        return Figures(name, lambda _: history)
+
+    def __repr__(self) -> str:
+        try:
+            span = self._span(wait=False)
+        except NotMeasuredError:
+            return f"<{self._title}: not measured>"
+        calls = span.history.between(span.start, span.end)
+        counts = f"{sum(bool(call.error) for call in calls)} of {len(calls)} calls failed"
+        errors = outages.describe_failures(calls)
+        return f"<{self._title}: {counts} in {max(0, span.end - span.start):.1f} s{errors and f' ({errors})'}>"
+
+    @property
+    def failed(self) -> int:
+        """The number of calls that failed or timed out."""
+        __tracebackhide__ = True
+        return sum(self._figure("failed", figures.errors).values())
+
+    @property
+    def errors(self) -> dict[str, int]:
+        """How often each error occurred, the most frequent first. Credentials are removed from the texts."""
+        __tracebackhide__ = True
+        return self._figure("errors", figures.errors)
+
+    @property
+    def succeeded(self) -> int:
+        """The number of calls that succeeded in time."""
+        __tracebackhide__ = True
+        return self._figure("succeeded", figures.succeeded)
+
+    @property
+    def success_rate(self) -> float:
+        """The share of successes, from 0 to 1. Calls that were not made while a failing one hung count against it."""
+        __tracebackhide__ = True
+        return self._figure("success_rate", figures.success_rate)
+
+    @property
+    def max_outage_s(self) -> float:
+        """The most seconds in which no call succeeded, or in which calls kept failing between successes.
+
+        It is an upper bound, and so at least the time between two calls: for "no outage", assert `failed == 0`.
+        It is not measured until the outage has ended.
+        """
+        __tracebackhide__ = True
+        return round(self._figure("max_outage_s", figures.max_outage_s), 3)
+
+    @property
+    def p50_s(self) -> float:
+        """The median duration of the successful calls, in seconds."""
+        __tracebackhide__ = True
+        return self._figure("p50_s", partial(figures.latency_s, share=0.5))
+
+    @property
+    def p99_s(self) -> float:
+        """The seconds that 99% of the successful calls did not exceed."""
+        __tracebackhide__ = True
+        return self._figure("p99_s", partial(figures.latency_s, share=0.99))
+
+    def during(self, fault: HasTimes) -> Figures:
+        """Return the figures for one fault, throughout which the client must have run.
+
+        They cover the time from the injection until the application was healthy again. Only `succeeded` is narrower:
+        it counts the calls that began after the fault was proven and ended before its rollback.
+        """
+        return Figures(self.name, self._read, fault)
+
+    def request(self, name: str) -> Figures:
+        """Return the figures of one request of a locustfile by its method and name, such as "POST /checkout"."""
+
+        def read(wait: bool) -> CallHistory:
+            history = self._read(wait)
+            named = by_name(history.calls)
+            problem = "" if name in named else f"no such request was sent, only {', '.join(named) or 'none'}"
+            return replace(history, calls=named.get(name, ()), problem=history.problem or problem)
+
+        return Figures(name, read, self._fault)
+
+    @property
+    def _title(self) -> str:
+        return self.name if self._fault is None else f"{self.name} during {self._fault}"
+
+    def _span(self, *, wait: bool) -> Span:
+        times = None if self._fault is None else replace(self._fault.times)  # another thread may go on with the fault
+        return figures.span_of(self._read(wait), times)
+
+    def _figure(self, name: str, compute: Callable[[Span], T]) -> T:
+        __tracebackhide__ = True
+        return self._measured(name, lambda: compute(self._span(wait=True)))
+
+    def _measured(self, name: str, compute: Callable[[], T]) -> T:
+        __tracebackhide__ = True
+        try:
+            return compute()
+        except NotMeasuredError as error:
+            reason = str(error)
+        pytest.fail(f"`{name}` of {self._title} was not measured: {reason}")
+
+
+class Client(Figures, ABC):
+    """A client that runs during a `with` statement. `Chaos.client` and `Chaos.locust` yield it."""
+
+    def __init__(self, name: str, patience_s: float) -> None:
+        super().__init__(name, self._history)
+        self._patience_s = patience_s + MAX_SAMPLE_WAIT_S  # until a new call must have an outcome
+        self._started = NEVER
+        self._final: CallHistory | None = None
+
+    def succeeding(self) -> bool:
+        """Wait for the next call, and return whether it succeeds. Earlier successes never count.
+
+        The test fails if the client's block has ended.
+        """
+        __tracebackhide__ = True
+        return self._measured("succeeding", self._next_outcome)
+
+    def _next_outcome(self) -> bool:
+        asked = time.monotonic()
+        for _ in attempts(self._patience_s, POLL_S):
+            if self._final is not None:
+                raise NotMeasuredError("it makes no more calls; ask within its block")
+            if (outcome := figures.succeeding(self._recorded(), asked)) is not None:
+                return outcome
+        raise NotMeasuredError(f"no call was made in {self._patience_s:g} s")
+
+    def _history(self, wait: bool) -> CallHistory:
+        asked = time.monotonic()
+        for _ in attempts(self._patience_s, POLL_S):
+            if self._final is not None:
+                return self._final
+            history = self._recorded()
+            if not wait or history.problem:
+                return history
+            if history.is_complete(asked):
+                break
+        return replace(history, end=asked)
+
+    @abstractmethod
+    def _start(self, *, disturbed: bool) -> float:
+        """Start the calls, and return when the warm-up ended. If `disturbed`, they need not succeed."""
+
+    @abstractmethod
+    def _recorded(self) -> CallHistory:
+        """Return the history so far, without waiting."""
+
+    @abstractmethod
+    def _finish(self) -> CallHistory:
+        """Wait for the last calls, and return the whole history."""
+
+    @abstractmethod
+    def _stop(self) -> None:
+        """End the calls now, also if `_start` has failed."""
+
+
+class FunctionClient(Client):
+    """A function that is called on a schedule."""
+
+    def __init__(self, schedule: Schedule) -> None:
+        super().__init__(schedule.name, schedule.interval_s + 2 * schedule.timeout_s)
+        self._schedule = schedule
+
+    def _start(self, *, disturbed: bool) -> float:
+        __tracebackhide__ = True
+        schedule = self._schedule
+        schedule.start()
+        deadline = time.monotonic() + max(MIN_WARM_UP_S, schedule.timeout_s)
+        while not (history := self._recorded()).problem:
+            calls = history.calls
+            if disturbed and calls and not isinstance(schedule.last_exception, _MISTAKES):
+                return calls[0].start
+            if successes := [call for call in calls if not call.error]:
+                return calls[0].start if disturbed else successes[0].end
+            if calls and history.is_complete(deadline):
+                break
+            time.sleep(POLL_S)
+        pytest.fail(
+            f"client {self.name} does not work: {history.problem or outages.describe_failures(history.calls)}\n"
+            "It must succeed once before its block begins. It runs outside the test's thread and event loop, "
+            "so let it open any connection that is bound to those."
+        )
+
+    def _recorded(self) -> CallHistory:
+        return self._schedule.history(self._started)
+
+    def _finish(self) -> CallHistory:
+        self._schedule.finish()
+        return self._recorded()
+
+    def _stop(self) -> None:
+        self._schedule.stop()
+
+
+class Writes(FunctionClient):
+    """A client that writes consecutive numbers. `Chaos.writes` yields it.
+
+    Each use of `lost` or `duplicated` reads the numbers back, so it also shows what a fault after the block has done.
+    """
+
+    def __init__(self, write: Callable[[int], object], read: read_back.ReadBack, rate: float, timeout_s: float) -> None:
+        self._first = read_back.first_number()
+        self._read_back = read
+        super().__init__(Schedule(name_of(write), lambda index: write(self._first + index), rate, timeout_s))
+
+    @property
+    def lost(self) -> list[int]:
+        """The numbers that were acknowledged and are not stored. A write that failed or timed out is never lost."""
+        __tracebackhide__ = True
+        return self._figure("lost", partial(self._anomalies, LOST))
+
+    @property
+    def duplicated(self) -> list[int]:
+        """The numbers that are stored more than once."""
+        __tracebackhide__ = True
+        return self._figure("duplicated", partial(self._anomalies, DUPLICATED))
+
+    def _anomalies(self, kind: str, span: Span) -> list[int]:
+        if span.history.problem:
+            raise NotMeasuredError(span.history.problem)
+        writes = span.history.calls
+        found = read_back.check(writes, self._first, self._read_back, self._schedule.timeout_s)
+        if not found[kind] and len(found[LOST]) == sum(not write.error for write in writes):
+            raise NotMeasuredError("read_back returns none of the writes; it must return all of them each time")
+        return found[kind]
+
+
+class LocustClient(Client):
+    """The users of a locustfile."""
+
+    def __init__(self, traffic: Traffic, fallback_host: str) -> None:
+        super().__init__(Path(traffic.locustfile).name, 2 * traffic.timeout_s)
+        self._launch = partial(UserTraffic, traffic, fallback_host, None)
+        self._traffic: UserTraffic | None = None
+
+    def _start(self, *, disturbed: bool) -> float:
+        __tracebackhide__ = True
+        launched = time.monotonic()
+        try:
+            traffic = self._traffic = self._launch()
+            if not disturbed:
+                traffic.wait_for_baseline()
+                return time.monotonic()
+            traffic.wait_for_users()
+            return min((call.start for call in traffic.history(launched).calls), default=time.monotonic())
+        except LocustfileError as error:
+            problem = str(error)
+        pytest.fail(problem)
+
+    def _recorded(self) -> CallHistory:
+        return CallHistory.of(()) if self._traffic is None else self._traffic.history(self._started)
+
+    def _finish(self) -> CallHistory:
+        return self._history(wait=True)
+
+    def _stop(self) -> None:
+        if self._traffic is not None:
+            self._traffic.stop()
+
+
+@contextmanager
+def running(client: AnyClient, clients: list[Client]) -> Iterator[AnyClient]:
+    """Run `client` during a `with` statement, and add it to `clients` once it works. An exception ends it at once."""
+    __tracebackhide__ = True
+    try:
+        client._started = client._start(disturbed=is_any_fault_in_effect())
+        clients.append(client)
+        yield client
+        client._final = client._finish()
+    finally:
+        try:
+            client._final = client._history(wait=False)
+        finally:
+            client._stop()
+    if client._final.problem:  # a test may rely on the load without reading a figure
+        pytest.fail(f"client {client.name} did not work throughout its block: {client._final.problem}")
+
+
+def recorded_calls(client: Figures) -> list[Call]:
+    """Return a client's calls after its warm-up, without waiting for those in flight."""
+    history = client._read(False)
+    return history.between(history.start, history.end)
+
+
+def targets(client: Figures, times: FaultTimes) -> list[Target]:
+    """Return the entries of run.json for what a client has seen of a fault, if anything. They have no limit."""
+    history = client._read(False)
+    start, end = max(times.injected, history.start), min(times.effects_ended, history.end)
+    if start >= end:
+        return []
+    period = outages.Period(start=start, end=end, injected=times.injected, format_timestamp=Clock().format_timestamp)
+    return [
+        outages.measure(name, calls, period, end, limit_s=None, timeout_s=NEVER)
+        for name, calls in by_name(history.between(max(history.start, times.started), end)).items()
+    ]
+
+
+def outage_over(clients: Iterable[Client], times: FaultTimes, limit_s: float) -> str:
+    """Describe an outage of more than `limit_s` seconds that an open client has had since the injection, if any.
+
+    Raises:
+        NotMeasuredError: A client has stopped working.
+    """
+    for client in clients:
+        history = client._history(wait=False)
+        if client._final is not None:
+            continue
+        if history.problem:
+            raise NotMeasuredError(f"{client.name}: {history.problem}")
+        for name, calls in by_name(history.between(times.injected, NEVER)).items():
+            if (outage_s := outages.failing_s(calls)) > limit_s:
+                return f"{name} has been out for {outage_s:.1f} s"
+    return ""
