@@ -31,7 +31,7 @@ _UNUSED_DEFAULTS = {"--k8s-cluster-name"}  # pytest-kubernetes has it even if no
 _SAFE_TO_IGNORE = {
     *("allow_disruption", "accept_outage"),  # without consent, less is disrupted
     *("manifests", "environment", "helm_values", "helm_set", "fetch", "allow_helmfile", "root", "snapshot", "if"),
-    *("owner", "run_dir", "since", "approved_by", "grafana_url", "timings", "check_images", "complete"),
+    *("owner", "run_dir", "since", "approved_by", "grafana_url", "timings", "check_images", "complete", "pod_logs"),
 }
 """Every other option of Evenkeel's is taken to affect a fault or its verdict."""
 _CLIENT_MODULES = ("kubernetes.client.configuration", "kubernetes_asyncio.client.configuration")

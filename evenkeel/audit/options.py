@@ -79,6 +79,9 @@ OPTIONS = {
     "stop_on_query": Option("Roll a fault back when this expression holds; may be repeated.", "PROMQL", []),
     "stop_on_alert": Option("Roll a fault back when this alert fires; a glob, may be repeated.", "NAME", []),
     "run_dir": Option("Directory for run.json and the reports.", "DIR"),
+    "pod_logs": Option(
+        "Attach the logs of the application's pods to each block of the fixture `chaos`.", default=False
+    ),
     "since": Option("Earlier run to compare with; default: the newest of this cluster beside --run-dir.", "RUN"),
     "approved_by": Option("Who approved this run, or its change number, for the report.", "TEXT"),
     "app": Option(

@@ -29,6 +29,8 @@ def reporting_to(write: Callable[[str], None]) -> Iterator[None]:
 
     def show(message: str) -> None:
         nonlocal latest, written
+        if not latest:
+            threading.Thread(target=repeat, name="progress", daemon=True).start()
         latest = message
         written = time.monotonic()
         minutes, seconds = divmod(int(written - started), 60)
@@ -43,7 +45,6 @@ def reporting_to(write: Callable[[str], None]) -> Iterator[None]:
                 show(latest)
 
     token = _listener.set(show)
-    threading.Thread(target=repeat, name="progress", daemon=True).start()
     try:
         yield
     finally:

@@ -111,10 +111,16 @@ class AllureResults:
         if isinstance(measurement, Experiment):
             run = msgspec.structs.replace(self._recorder.run, experiments=[measurement])
             for picture in timeline.render(run).values():
-                file_name = f"{uuid.uuid4()}-attachment.svg"
-                allure_commons.plugin_manager.hook.report_attached_data(body=picture, file_name=file_name)
-                step.attachments.append(Attachment(name="Timeline", source=file_name, type="image/svg+xml"))
+                step.attachments.append(_attach("Timeline", picture, "svg", "image/svg+xml"))
+            for title, text in measurement.attachments.items():
+                step.attachments.append(_attach(title, text.encode(errors="replace"), "txt", "text/plain"))
         return step
+
+
+def _attach(name: str, body: bytes, extension: str, media_type: str) -> Any:
+    file_name = f"{uuid.uuid4()}-attachment.{extension}"
+    allure_commons.plugin_manager.hook.report_attached_data(body=body, file_name=file_name)
+    return Attachment(name=name, source=file_name, type=media_type)
 
 
 def _redact_failure(result: Any) -> None:

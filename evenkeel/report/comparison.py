@@ -138,10 +138,10 @@ def _pairs(old_experiments: Sequence[Experiment], new_experiments: Sequence[Expe
     return [(before.get(key), after.get(key)) for key in sorted(before | after, key=lambda key: key[0])]
 
 
-def _numbered(experiments: Sequence[Experiment]) -> dict[tuple[str, str, int], Experiment]:
-    """Index experiments by fault id, name and repetition number."""
-    count: dict[tuple[str, str], Iterator[int]] = defaultdict(itertools.count)
-    return {(e.fault, e.name, next(count[e.fault, e.name])): e for e in experiments}
+def _numbered(experiments: Sequence[Experiment]) -> dict[tuple[str, str, str, int], Experiment]:
+    """Index experiments by fault id, name, test and repetition number."""
+    count: dict[tuple[str, str, str], Iterator[int]] = defaultdict(itertools.count)
+    return {(e.fault, e.name, e.test, next(count[e.fault, e.name, e.test])): e for e in experiments}
 
 
 def _compare_fault(pair: Pair, runs: tuple[Run, Run]) -> FaultComparison:

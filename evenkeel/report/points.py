@@ -108,7 +108,7 @@ def _verdict_unless_failed(cell: Cell) -> Verdict:
 
 def fault_name(experiment: Experiment) -> str:
     """Return the name of an experiment's fault that is stable across runs."""
-    return " ".join(filter(None, (experiment.fault, experiment.name, experiment.variant)))
+    return " ".join(filter(None, (experiment.fault, experiment.name, experiment.variant, experiment.test)))
 
 
 def _fault_points(run: Run) -> Iterator[SubjectResult]:

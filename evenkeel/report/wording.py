@@ -308,7 +308,7 @@ def worst_outage(experiment: Experiment) -> str:
     """Describe the longest outage among the targets with a limit. Targets that exceeded theirs come first."""
     limited = [t for t in experiment.targets if t.budget_s is not None]
     if not limited:
-        return "no target with a limit"
+        return printable(experiment.reason) if experiment.test else "no target with a limit"
     worst = max(limited, key=lambda t: (t.verdict is Verdict.FAIL, t.verdict is Verdict.UNKNOWN, t.affected_s))
     if not worst.longest_outage_s and not worst.probe_gaps:
         return "no outage" if len(limited) > 1 else f"{printable(worst.name)}: no outage"

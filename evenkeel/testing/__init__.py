@@ -19,11 +19,30 @@ from typing import TYPE_CHECKING
 
 pytest_plugins = ["evenkeel.testing.plugin"]
 
-__all__ = ["Chaos", "Expect", "FaultBlock", "Outcome", "RequestStats", "Workload", "Workloads", "control"]
+__all__ = [
+    "Chaos",
+    "Client",
+    "Expect",
+    "FaultBlock",
+    "Figures",
+    "InstantSample",
+    "Outcome",
+    "RequestStats",
+    "Workload",
+    "Workloads",
+    "Writes",
+    "control",
+    "eventually",
+]
 
 MODULES = {
     "Chaos": "evenkeel.testing.api",
     "FaultBlock": "evenkeel.testing.fault_block",
+    "Client": "evenkeel.testing.clients",
+    "Figures": "evenkeel.testing.clients",
+    "Writes": "evenkeel.testing.clients",
+    "eventually": "evenkeel.testing.waiting",
+    "InstantSample": "evenkeel.kube.prometheus.client",
     "Outcome": "evenkeel.testing.outcome",
     "RequestStats": "evenkeel.testing.outcome",
     "control": "evenkeel.audit.control",
@@ -36,10 +55,13 @@ MODULES = {
 if TYPE_CHECKING:
     from evenkeel.audit.control import control
     from evenkeel.audit.expect import Expect
+    from evenkeel.kube.prometheus.client import InstantSample
     from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
     from evenkeel.testing.api import Chaos
+    from evenkeel.testing.clients import Client, Figures, Writes
     from evenkeel.testing.fault_block import FaultBlock
     from evenkeel.testing.outcome import Outcome, RequestStats
+    from evenkeel.testing.waiting import eventually
 else:
 
     def __getattr__(name: str) -> object:

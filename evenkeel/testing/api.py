@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -24,7 +24,6 @@ from evenkeel.chaos.context.application import resolve
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.experiment import Experiment as Definition
@@ -35,11 +34,13 @@ from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.kubeconfig import contexts
 from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
-from evenkeel.testing.clients import Client, FunctionClient, LocustClient, Writes, outage_over, running
+from evenkeel.testing.block_record import BlockRecord
+from evenkeel.testing.clients import AnyClient, Client, FunctionClient, LocustClient, Writes, outage_over, running
 from evenkeel.testing.fault_block import FaultBlock, entered
 from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
 from evenkeel.testing.running_test import RunningTest
+from evenkeel.testing.with_check import WithCheck
 
 ZONE_FAULT = "F-09"
 _HEADLINES = {
@@ -62,6 +63,8 @@ class Chaos:
         self._request = request
         self._before_fault = before_fault
         self._clients: list[Client] = []  # also those whose blocks have ended
+        self._records: list[BlockRecord] = []
+        self._with_check = WithCheck()
         self._metrics = Metrics(settings)
 
     @property
@@ -111,13 +114,20 @@ class Chaos:
         # A limit on outages protects the application whether or not the test has a client for it.
         block_type = MeasuredBlock if stop_conditions.outage_limit_s(run) else Block
         on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
-        return entered(
-            block_type(run, [stop_conditions.on_watchdog(run), *on_outage]), start=start, record=self._record
-        )
+        block = block_type(run, [stop_conditions.on_watchdog(run), *on_outage])
+        return self._with_check.expect(experiment.name, entered(block, start=start, recording=self._recording(block)))
 
-    def _record(self, block: Block) -> None:
-        result = collection.of_block(block.run).result()
-        self._request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))
+    @contextmanager
+    def _recording(self, block: Block) -> Iterator[None]:
+        record = BlockRecord(block.run)
+        self._records.append(record)
+        try:
+            yield
+        finally:
+            record.close(self._request.node, self._clients)
+
+    def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
+        return self._with_check.expect(f"client {client.name}", running(client, self._clients))
 
     def client(
         self, call: Callable[[], object], *, rate: float = 10, timeout_s: float = 5, name: str | None = None
@@ -142,7 +152,7 @@ class Chaos:
             ValueError: `rate` or `timeout_s` is not a positive, finite number.
         """
         schedule = Schedule(name or name_of(call), lambda _: call(), rate, timeout_s)
-        return running(FunctionClient(schedule), self._clients)
+        return self._client(FunctionClient(schedule))
 
     def writes(
         self, write: Callable[[int], object], *, read_back: ReadBack, rate: float = 10, timeout_s: float = 5
@@ -161,7 +171,7 @@ class Chaos:
         Raises:
             ValueError: `rate` or `timeout_s` is not a positive, finite number.
         """
-        return running(Writes(write, read_back, rate, timeout_s), self._clients)
+        return self._client(Writes(write, read_back, rate, timeout_s))
 
     def locust(
         self,
@@ -192,7 +202,7 @@ class Chaos:
         )
         traffic = locustfiles.configured(settings, settings.load_profile())
         assert traffic is not None
-        return running(LocustClient(traffic, locustfiles.default_host(settings)), self._clients)
+        return self._client(LocustClient(traffic, locustfiles.default_host(settings)))
 
     def query(self, promql: str) -> list[InstantSample]:
         """Evaluate a PromQL expression now, and return its series, each with `labels` and a `value`.

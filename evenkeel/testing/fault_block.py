@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager
 
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base import progress
 from evenkeel.base.result.model import Verdict
 from evenkeel.chaos.experiment.block import Block, StepError
 from evenkeel.chaos.experiment.conclusion import collection
@@ -87,14 +88,14 @@ class FaultBlock:
 
 
 @contextmanager
-def entered(block: Block, *, start: bool, record: Callable[[Block], None]) -> Iterator[FaultBlock]:
+def entered(block: Block, *, start: bool, recording: AbstractContextManager[None]) -> Iterator[FaultBlock]:
     """Run a test's code within `block`, and fail the test unless the fault was proven and has ended well.
 
-    An exception of that code comes first, and gets the block's own problems as a note. `record` gets the closed block.
+    An exception of that code comes first, and gets the block's own problems as a note. `recording` encloses the block.
     """
     __tracebackhide__ = True
     try:
-        with block.opened():
+        with recording, block.opened():
             block.prepare()
             if start:
                 _inject(block)
@@ -107,7 +108,7 @@ def entered(block: Block, *, start: bool, record: Callable[[Block], None]) -> It
             error.add_note(problem)
         raise
     finally:
-        record(block)
+        progress.report(f"{block.run.experiment.name} has ended")
     if block.run.interrupted:
         raise Interrupted(MESSAGE)
     if problem := _problem(block):
@@ -118,6 +119,7 @@ def _inject(block: Block) -> None:
     block.start()
     if block.run.times.proven == NEVER:
         raise StepError(block, "; ".join(block.run.problems))
+    progress.report(f"{block.run.experiment.name} is in place")
 
 
 def _problem(block: Block) -> str:

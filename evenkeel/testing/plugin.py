@@ -9,10 +9,15 @@ from typing import TYPE_CHECKING
 import pytest
 
 from evenkeel.audit import pytest_options
+from evenkeel.base.wording import count
+from evenkeel.testing import marker
 from evenkeel.testing.running_test import ITEM_KEY, RunningTest
 
 if TYPE_CHECKING:
     from evenkeel.testing.api import Chaos
+
+_CHAOS_KEY: pytest.StashKey[Chaos] = pytest.StashKey()
+_NO_FAULT_PROPERTY = ("evenkeel.under_fault", "no fault was injected")
 
 
 @pytest.fixture(scope="session")
@@ -25,6 +30,7 @@ def chaos(pytestconfig: pytest.Config) -> Iterator[Chaos]:
     from evenkeel.chaos.experiment import runner
     from evenkeel.testing import cluster_setup
     from evenkeel.testing.api import Chaos
+    from evenkeel.testing.reporting import Reporting
 
     def before_fault() -> None:
         _refuse_gevent()
@@ -34,7 +40,9 @@ def chaos(pytestconfig: pytest.Config) -> Iterator[Chaos]:
         settings = cluster_setup.connect(pytestconfig)
     except pytest.UsageError as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
-    yield Chaos(settings, RunningTest(pytestconfig), before_fault)
+    provided = pytestconfig.stash[_CHAOS_KEY] = Chaos(settings, RunningTest(pytestconfig), before_fault)
+    pytestconfig.pluginmanager.register(Reporting(provided, pytestconfig))
+    yield provided
     runner.clean_up(settings)
 
 
@@ -55,6 +63,11 @@ def _refuse_gevent() -> None:
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Register Evenkeel's command-line options."""
     pytest_options.add_options(parser)
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Register the marker."""
+    config.addinivalue_line("markers", marker.HELP)
 
 
 def _is_asked_for(config: pytest.Config, option: str) -> bool:
@@ -94,7 +107,9 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     """Connect if a selected test injects faults, so that a mistake is a `pytest.UsageError` before any test runs."""
     config = session.config
     pytest_options.check_short_flags(config)
-    has_faults = any("chaos" in getattr(item, "fixturenames", ()) for item in session.items)
+    has_faults = any(
+        "chaos" in getattr(item, "fixturenames", ()) or item.get_closest_marker(marker.NAME) for item in session.items
+    )
     if not (has_faults and _is_asked_for(config, "allow_disruption")):
         return
     from evenkeel.testing import cluster_setup
@@ -110,6 +125,47 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
     """Remember the test that runs."""
     item.config.stash[ITEM_KEY] = item
     return (yield)
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Check a test's `under_fault`, and request `chaos` for it. pytest's own hook, which sets fixtures up, is next."""
+    if not marker.marks_of(item):
+        return
+    if item.config.getoption("evenkeel_allow_disruption"):
+        test = marker.require_repeatable(item)
+        test.fixturenames = [*test.fixturenames, "chaos"]  # a new list: the cases of a parametrized test share theirs
+    else:
+        item.user_properties.append(_NO_FAULT_PROPERTY)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
+    """Run a test under the faults of its markers."""
+    __tracebackhide__ = True
+    if not (item.config.getoption("evenkeel_allow_disruption") and (marks := marker.marks_of(item))):
+        return (yield)
+    from evenkeel.testing import under_fault
+
+    test = item.runtest  # not the function: the plugins for async tests take part in this call
+
+    def run_under_faults() -> None:
+        __tracebackhide__ = True
+        if _CHAOS_KEY not in item.config.stash:
+            pytest.fail(f"{marker.NAME} needs Evenkeel's fixture `chaos`: rename the project's own", pytrace=False)
+        for mark in marks:
+            under_fault.run(item.name, test, mark, item.config.stash[_CHAOS_KEY])
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(item, "runtest", run_under_faults)
+        return (yield)
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    """Say how many tests with `under_fault` ran without their fault."""
+    reports = [*terminalreporter.stats.get("passed", ()), *terminalreporter.stats.get("failed", ())]
+    if plain := sum(_NO_FAULT_PROPERTY in getattr(report, "user_properties", ()) for report in reports):
+        tests = f"{count(plain, 'test')} with {marker.NAME}"
+        terminalreporter.write_line(f"No fault was injected for {tests}: {_how_to_permit(config)}", yellow=True)
 
 
 def _add_faults_to_allure(config: pytest.Config) -> None:

@@ -44,12 +44,14 @@ def test_own_names(profile, derived, pytestconfig):
     assert profile == derived == pytestconfig.getoption("--namespace") == "theirs"
 """
 ODD_TESTS = """
-import logging, signal, threading, pytest
+import logging, signal, sys, threading, pytest
 
 @pytest.mark.evaluated_last
 def test_process(pytestconfig):
     print([signal.getsignal(number) for number in sorted(signal.valid_signals())])
-    print(threading.active_count(), logging.root.level, pytestconfig.getini("markers"))
+    print(threading.active_count(), logging.root.level)
+    print([line for line in pytestconfig.getini("markers") if not line.startswith("under_fault(")])
+    print([name for name in ("evenkeel.chaos", "evenkeel.model", "evenkeel.report") if name in sys.modules])
 
 def test_no_such_fixture(request):
     with pytest.raises(pytest.FixtureLookupError):

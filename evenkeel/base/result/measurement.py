@@ -222,7 +222,7 @@ def worst_measurement(row: Row, cell: Cell, experiments: Sequence[Experiment]) -
     measurements = [
         _measure(row, cell.estimate, experiment, number)
         for number, experiment in enumerate(experiments, 1)
-        if experiment.proof.proven
+        if experiment.proof.proven and not experiment.test  # nothing says which service a test's client calls
     ]
     return max(
         filter(None, measurements),

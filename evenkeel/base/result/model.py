@@ -468,6 +468,11 @@ class Experiment(Struct, kw_only=True):
     leaders: list[Leadership] = []
     dependencies: Annotated[list[DependencyOutcome], Meta(description="one for each edge that the fault hit")] = []
     corroboration: Corroboration = Corroboration()
+    test: Annotated[
+        str,
+        Meta(description="the test whose assertions judged this block, which fills no cell; empty: the policy did"),
+    ] = ""
+    attachments: Annotated[dict[str, str], Meta(description="a block's Events and logs by title, redacted")] = {}
 
 
 class Change(Struct, kw_only=True, frozen=True):

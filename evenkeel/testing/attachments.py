@@ -1,0 +1,113 @@
+"""Reads the Events and the pods' logs of a block's time. What can't be read is said, and never fails a test."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+
+import msgspec
+
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.result.model import Experiment, parse_timestamp
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import resource_path
+
+MAX_LINES = 200  # the newest of each attachment
+MAX_LOG_BYTES = 100_000
+MAX_PODS = 10
+TIMEOUT_S = 3.0
+_MARGIN = timedelta(seconds=2)  # Events have whole seconds, by the clocks of other machines
+
+
+class _Subject(msgspec.Struct):
+    kind: str = ""
+    name: str = ""
+
+
+class _Series(msgspec.Struct, rename="camel"):
+    last_observed_time: datetime | None = None
+
+
+class _Event(msgspec.Struct, rename="camel"):
+    involved_object: _Subject
+    type: str = ""
+    reason: str = ""
+    message: str = ""
+    first_timestamp: datetime | None = None
+    last_timestamp: datetime | None = None
+    event_time: datetime | None = None
+    series: _Series | None = None
+
+    def times(self) -> Iterator[datetime]:
+        repeated = None if self.series is None else self.series.last_observed_time
+        return filter(None, (self.first_timestamp, self.event_time, self.last_timestamp, repeated))
+
+
+def read(run: ExperimentRun, result: Experiment, *, with_logs: bool) -> dict[str, str]:
+    """Return redacted texts by their titles, or none if nothing was injected."""
+    if result.injected is None or result.finished is None:
+        return {}
+    start, end = parse_timestamp(result.injected) - _MARGIN, parse_timestamp(result.finished) + _MARGIN
+    texts = {"Events": _events(run, start, end)}
+    if with_logs:
+        try:
+            for pod in _pods(run):
+                texts.update(_logs(run, pod, start))
+        except ClusterError as error:
+            texts["Logs"] = f"not read: {error}"
+    return {title: redact.lines(text) for title, text in texts.items() if text}
+
+
+def _events(run: ExperimentRun, start: datetime, end: datetime) -> str:
+    context = run.context
+    namespaces = {run.victim.namespace, *(app.namespace for app in context.applications)} - {""}
+    queries: dict[str, dict[str, str]] = {namespace: {} for namespace in sorted(namespaces)}
+    if not context.cluster.confined_to:
+        queries.setdefault("default", {"fieldSelector": "involvedObject.kind=Node"})
+    found = []
+    problems = []
+    for namespace, query in queries.items():
+        try:
+            events = context.rest.items(resource_path("events", namespace), _Event, query, timeout_s=TIMEOUT_S)
+        except ClusterError as error:
+            problems.append(f"not read: {error}")
+            continue
+        for event in events:
+            if times := [at for at in event.times() if start <= at <= end]:
+                subject = event.involved_object
+                found.append((times[0], f"{event.type} {event.reason} {subject.kind} {subject.name}: {event.message}"))
+    if len(found) > MAX_LINES:
+        problems.append(f"only the last {MAX_LINES} of {len(found):,} are shown")
+    found.sort(key=lambda entry: entry[0])
+    return "\n".join([*problems, *(f"{at:%H:%M:%S} {text}" for at, text in found[-MAX_LINES:])])
+
+
+def _pods(run: ExperimentRun) -> list[Pod]:
+    """Return the victims that still exist, and then the applications' pods, those that are not Ready first."""
+    context, victim = run.context, run.victim
+    names = victim.names[:MAX_PODS] if victim.kind in ("Pod", "Pods") else ()
+    hit = [context.rest.find(resource_path("pods", victim.namespace, name), Pod) for name in names]
+    others = [pod for app in context.applications for pod in context.about(app).app_pods()]
+    pods = [*filter(None, hit), *sorted(others, key=lambda pod: pod.ready)]
+    return list({(pod.namespace, pod.name): pod for pod in pods}.values())[:MAX_PODS]
+
+
+def _logs(run: ExperimentRun, pod: Pod, start: datetime) -> Iterator[tuple[str, str]]:
+    path = resource_path("pods", pod.namespace, pod.name, "log")
+    restarted = {status.name for status in pod.status.container_statuses if status.restart_count}
+    for container in pod.spec.containers:
+        for previous in (True, False) if container.name in restarted else (False,):
+            query: dict[str, str | int] = {
+                "container": container.name,
+                "previous": str(previous).lower(),
+                "sinceTime": f"{start:%Y-%m-%dT%H:%M:%SZ}",
+                "tailLines": MAX_LINES,
+                "limitBytes": MAX_LOG_BYTES,
+            }
+            try:
+                text = run.context.rest.request("GET", path, query, timeout_s=TIMEOUT_S).decode(errors="replace")
+            except ClusterError as error:
+                text = f"not read: {error}"
+            yield f"{'Previous log' if previous else 'Log'} of {pod.namespace}/{pod.name}, {container.name}", text

@@ -1,0 +1,124 @@
+"""The hooks that join the blocks of a `Chaos` to the outcomes and reports of the tests."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Generator
+from typing import Any
+
+import pytest
+
+from evenkeel.base import progress
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.crash import InternalError
+from evenkeel.base.result.model import Verdict
+from evenkeel.chaos.checks.verdict import Decision
+from evenkeel.report import failed_tests
+from evenkeel.testing import attachments, terminal, timeline
+from evenkeel.testing.api import Chaos
+from evenkeel.testing.block_record import BlockRecord
+from evenkeel.testing.clients import recorded_calls
+
+_HIDDEN_PACKAGES = ("evenkeel", "contextlib")
+
+
+class Reporting:
+    """A pytest plugin that the fixture `chaos` registers."""
+
+    def __init__(self, chaos: Chaos, config: pytest.Config) -> None:
+        self._records = chaos._records
+        self._clients = chaos._clients
+        self._with_check = chaos._with_check
+        self._with_logs = bool(config.getoption("evenkeel_pod_logs"))
+        self._write = terminal.line_writer(config)
+        self._test_started = time.monotonic()
+
+    def pytest_runtest_logstart(self) -> None:
+        """Forget what no later test can assert on."""
+        self._test_started = time.monotonic()
+        self._records[:] = [record for record in self._records if record.fixture or record.closed is None]
+        if not self._records:
+            self._clients[:] = [client for client in self._clients if client._final is None]
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Generator[None, object, object]:
+        """Show a fixture's progress, and note which blocks it opens."""
+        __tracebackhide__ = True
+        earlier = len(self._records)
+        with progress.reporting_to(self._write):
+            value = yield
+        opened = [record for record in self._records[earlier:] if not record.fixture]
+
+        def assign(fixture: str) -> None:
+            for record in opened:
+                record.fixture = fixture
+
+        assign(request.fixturename or "")
+        request.addfinalizer(lambda: assign(""))
+        return value
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_call(self) -> Generator[None, object, object]:
+        """Show progress, and fail a test that would pass with a block that it never entered."""
+        __tracebackhide__ = True
+        with progress.reporting_to(self._write):
+            result = yield
+        self._with_check.require_entered()
+        return result
+
+    pytest_runtest_teardown = pytest_runtest_call
+
+    @pytest.hookimpl(wrapper=True, tryfirst=True)  # the outermost wrapper sees the final outcome
+    def pytest_runtest_makereport(
+        self, item: pytest.Item, call: pytest.CallInfo[None]
+    ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+        """Give the test's outcome to its blocks, and their timeline to its failure."""
+        fixtures = getattr(item, "fixturenames", ())
+        records = [each for each in self._records if each.closed is None or each.fixture in ("", *fixtures)]
+        if call.excinfo is not None and "chaos" in fixtures and not item.config.getoption("fulltrace", default=False):
+            _hide_frames(call.excinfo, item)
+        report = yield
+        if not report.passed:
+            self._with_check.forget()
+        for record in records:
+            if report.failed or report.when == "call":
+                record.add_outcome(_outcome(item, call, report))
+            if record.closed is not None and record.attachments is None:
+                record.attachments = attachments.read(record.run, record.closed, with_logs=self._with_logs)
+            record.publish(item, self._clients)
+        if report.failed and (records or "chaos" in fixtures):
+            self._explain(report, records)
+        return report
+
+    def _explain(self, report: pytest.TestReport, records: list[BlockRecord]) -> None:
+        runs = [record.run for record in records]
+        since = min([self._test_started, *(run.times.started for run in runs)])
+        calls = [call for client in self._clients for call in recorded_calls(client) if call.end >= since]
+        if text := timeline.describe(runs, calls):
+            if add_section := getattr(report.longrepr, "addsection", None):
+                add_section(timeline.TITLE, text)
+            else:
+                report.sections.append((timeline.TITLE, text))
+        if self._with_logs:
+            report.sections += [section for record in records for section in (record.attachments or {}).items()]
+
+
+def _outcome(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.TestReport) -> Decision:
+    name = redact.text(item.name)
+    if report.passed:
+        return Decision(Verdict.PASS, f"{name} passed")
+    if report.skipped:
+        return Decision(Verdict.UNKNOWN, f"{name} was skipped, or failed as expected")
+    cause = "" if call.excinfo is None else f": {failed_tests.describe_error(call.excinfo.value, item.path)[0]}"
+    return Decision(Verdict.FAIL, f"{name} failed{redact.message(cause)[: failed_tests.MAX_MESSAGE_LENGTH]}")
+
+
+def _hide_frames(failure: pytest.ExceptionInfo[BaseException], item: pytest.Item) -> None:
+    """Leave only the author's frames, unless Evenkeel has crashed. Ours would also show settings, with credentials."""
+
+    def is_shown(entry: Any) -> bool:
+        package = entry.frame.f_globals.get("__name__", "").partition(".")[0]
+        return entry.path == item.path or package not in _HIDDEN_PACKAGES
+
+    if not isinstance(failure.value, InternalError):
+        failure.traceback = failure.traceback.filter(is_shown)

@@ -1,0 +1,133 @@
+"""Runs an existing test again and again in the main thread, while another thread takes a fault through its steps."""
+
+from __future__ import annotations
+
+import contextvars
+import math
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import NoReturn
+
+import pytest
+
+from evenkeel.chaos.clients.functions.caller import describe
+from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.testing.api import Chaos
+from evenkeel.testing.clients import Client, running
+from evenkeel.testing.fault_block import FaultBlock
+from evenkeel.testing.marker import Mark
+
+INTERVAL_S = 0.1  # the least time from the start of one run to that of the next
+
+
+class _Runs(Client):
+    """The runs of a test, as the calls of a client."""
+
+    def __init__(self, name: str, test: Callable[[], None]) -> None:
+        super().__init__(name, patience_s=0.0)
+        self._test = test
+        self.calls: list[Call] = []
+        self.first_failure: BaseException | None = None
+
+    def run_once(self) -> None:
+        __tracebackhide__ = True
+        start = time.monotonic()
+        failure: BaseException | None = None
+        try:
+            self._test()
+        except pytest.exit.Exception:
+            raise
+        except (pytest.skip.Exception, pytest.xfail.Exception) as skip:  # such as "the service is unreachable"
+            failure = AssertionError(f"skipped under the fault: {skip}").with_traceback(skip.__traceback__)
+        except (Exception, pytest.fail.Exception) as error:
+            failure = error
+        duration_s = time.monotonic() - start
+        if failure is None:
+            self.calls.append(Call(self.name, start, duration_s))
+        else:
+            self.calls.append(Call(self.name, start, max(duration_s, INTERVAL_S), describe(failure)))
+            if self.first_failure is None:
+                self.first_failure = failure
+        time.sleep(max(0.0, INTERVAL_S - duration_s))
+
+    def _start(self, *, disturbed: bool) -> float:
+        __tracebackhide__ = True
+        self._test()
+        return time.monotonic()
+
+    def _recorded(self) -> CallHistory:
+        return CallHistory(tuple(self.calls), self._started, time.monotonic())
+
+    def _finish(self) -> CallHistory:
+        return self._recorded()
+
+    def _stop(self) -> None:
+        """Nothing runs in the background."""
+
+
+def run(name: str, test: Callable[[], None], mark: Mark, chaos: Chaos) -> None:
+    """Run `test` once, and then throughout the mark's fault. Raise its first failure unless the mark tolerates it."""
+    __tracebackhide__ = True
+    with running(_Runs(name, test), chaos._clients) as runs:
+        try:
+            block = chaos.fault(mark.name, app=mark.app, on=mark.on, target=mark.target, start=False)
+        except (UsageError, pytest.UsageError, ClusterError, ValueError) as error:
+            raise pytest.fail.Exception(f"under_fault: {error}", pytrace=False) from None
+        problems = []
+        try:
+            with block as fault:
+                _run_throughout(fault, runs, mark.max_outage_s)
+        except pytest.fail.Exception as error:
+            problems = [str(error), *getattr(error, "__notes__", ())]
+        if problems or outages.failing_s(runs.calls) > mark.max_outage_s:
+            _fail(runs, mark, problems)
+
+
+def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None:
+    """Return when the cluster is healthy and a later run has passed, or when runs have failed for too long."""
+    __tracebackhide__ = True
+    may_stop = threading.Event()
+    ended: Future[None] = Future()
+
+    def drive() -> None:
+        try:
+            fault.start()
+            fault.wait_for_recovery()
+            may_stop.wait()
+            fault.stop()
+        except BaseException as error:
+            ended.set_exception(error)
+        else:
+            ended.set_result(None)
+
+    threading.Thread(target=contextvars.copy_context().run, args=[drive], name="under-fault", daemon=True).start()
+    try:
+        while not ended.done():
+            is_in_place = fault.times.proven < math.inf
+            runs.run_once()
+            if is_in_place:  # every line of the test has met the fault, however long the test takes
+                may_stop.set()
+    finally:
+        may_stop.set()
+    ended.result()
+    runs.run_once()
+    while runs.calls[-1].error and outages.failing_s(runs.calls) <= max_outage_s:
+        runs.run_once()
+
+
+def _fail(runs: _Runs, mark: Mark, problems: list[str]) -> NoReturn:
+    __tracebackhide__ = True
+    failure = runs.first_failure
+    if failure is None:
+        pytest.fail("\n".join(problems), pytrace=False)
+    failed = sum(bool(call.error) for call in runs.calls)
+    failure.add_note(f"Under {mark.name}, {failed} of {len(runs.calls)} runs failed; this is the first.")
+    failure.add_note(f"They failed for {outages.failing_s(runs.calls):.1f} s; max_outage_s is {mark.max_outage_s:g}.")
+    for problem in problems:
+        failure.add_note(problem)
+    raise failure

@@ -1,0 +1,42 @@
+"""Finds blocks that were created but never entered. A test would otherwise pass without its fault or its client."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager
+from typing import TypeVar
+
+import pytest
+
+T = TypeVar("T")
+
+
+class WithCheck:
+    """The blocks that no `with` statement has entered yet."""
+
+    def __init__(self) -> None:
+        self._pending: list[str] = []
+
+    def expect(self, name: str, block: AbstractContextManager[T]) -> AbstractContextManager[T]:
+        """Return a block that does the same, and is pending until it is entered."""
+        pending = self._pending
+        pending.append(name)
+
+        @contextmanager
+        def tracked() -> Iterator[T]:
+            __tracebackhide__ = True
+            pending.remove(name)
+            with block as value:
+                yield value
+
+        return tracked()
+
+    def forget(self) -> None:
+        """Stop waiting for the pending blocks."""
+        self._pending = []
+
+    def require_entered(self) -> None:
+        """Fail the test if a block is pending."""
+        if self._pending:
+            names = ", ".join(dict.fromkeys(self._pending))
+            pytest.fail(f"{names} never ran: a block does nothing until a `with` statement enters it", pytrace=False)
