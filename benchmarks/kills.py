@@ -45,6 +45,7 @@ def targets(cluster: Cluster, only: list[str]) -> list[tuple[str, str]]:
             (name, target)
             for target in fault.targets
             if not fault.requirements.target_capabilities.get(target, frozenset()) - cluster.capabilities
+            and target not in fault.retried_targets
             and (not only or name in only or f"{name}:{target}" in only)
         ]
     return pairs

@@ -28,10 +28,10 @@ from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.rest import Rest
+from evenkeel.testing import aiming
 from evenkeel.testing.fault_block import FaultBlock, entered
 from evenkeel.testing.outcome import Outcome
 
-ZONE_FAULT = "F-09"
 _HEADLINES = {
     Verdict.FAIL: "did not survive",
     Verdict.UNKNOWN: "is not known to survive",
@@ -54,6 +54,7 @@ class Chaos:
         name: str,
         *,
         app: str | None = None,
+        on: str | None = None,
         target: str = "",
         edges: Sequence[str] | None = None,
         start: bool = True,
@@ -68,13 +69,22 @@ class Chaos:
 
         Args:
             name: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
-            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is the owner of the pod that `on` names, or else
+                that of `--app`. A fault on a named node or zone, or on the control plane, needs none.
+            on: The victim: "pod/NAME", "pod/NAMESPACE/NAME", "node/NAME" or "zone/NAME". A pod's namespace defaults to
+                that of `app`, of `--app`, of `--namespace` or of the context. The test fails if it does not exist.
             target: One of the fault's targets, which are its variants.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
             start: If False, the fault is only checked and prepared, and `FaultBlock.start` injects it.
+
+        Raises:
+            ValueError: `on` is malformed, or the fault or its target can't be aimed at it.
         """
         __tracebackhide__ = True
-        settings = self._settings_with(app=app, edges=edges)
+        settings = self._settings_with(edges=edges, **self._aim(name, on, app, target))
+        if app is None and not self._run_names_app():
+            settings = aiming.without_unneeded_application(name, target, settings)
+        target = target or aiming.default_target(name, settings)
         return self._block(*runner.find_experiment(name, target), settings, start=start)
 
     def _block(
@@ -96,6 +106,7 @@ class Chaos:
         fault: str,
         *,
         app: str | None = None,
+        on: str | None = None,
         target: str = "",
         edges: Sequence[str] | None = None,
         locustfile: str | Path | None = None,
@@ -112,6 +123,7 @@ class Chaos:
         Args:
             fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
             app: The application, as [KIND/]NAMESPACE/NAME. Only that of `--app` gets the run's URL and traffic.
+            on: The victim, as for `fault`. A worker or zone must run a pod of the application.
             target: One of the fault's targets. A zone outage hits the zone with most of the application's pods.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
             locustfile: The traffic during the fault, relative to the test's file.
@@ -122,14 +134,14 @@ class Chaos:
                 locustfile. The default is the policy's limit, also where the tier need not survive this fault.
 
         Raises:
-            ValueError: `max_outage_s` is negative or not finite.
+            ValueError: `max_outage_s` is negative or not finite, or `on` does not suit the fault.
         """
         __tracebackhide__ = True
         if max_outage_s is not None and not 0 <= max_outage_s < math.inf:
             raise ValueError(f"max_outage_s={max_outage_s} is not a limit: give a finite number of seconds, at least 0")
         self._before_fault()
         arguments = {
-            "app": app,
+            **self._aim(fault, on, app, target),
             "edges": edges,
             "locustfile": None if locustfile is None else str(self._request.path.parent / locustfile),
             "locust_host": host,
@@ -140,10 +152,20 @@ class Chaos:
         settings = self._settings_with(must_survive=True, **arguments)
         result = self._run(fault, target, settings)
         if result.verdict != Verdict.PASS:
-            headline = f"{settings.app} {_HEADLINES[result.verdict]} {result.name}"
+            subject = settings.app if isinstance(settings.app, str) else settings.app[0]
+            headline = f"{subject} {_HEADLINES[result.verdict]} {result.name}"
             pytest.fail(f"{headline}\n{result_text(result)}", pytrace=False)
         self._request.node.add_report_section("call", "evenkeel", result_text(result))
         return Outcome(result)
+
+    def _aim(self, name: str, on: str | None, app: str | None, target: str) -> dict[str, Any]:
+        __tracebackhide__ = True
+        return aiming.arguments(
+            name, self._settings, on=on, app=app, target=target, run_names_app=self._run_names_app()
+        )
+
+    def _run_names_app(self) -> bool:
+        return self._settings.app != OPTIONS["app"].default or is_set(self._request.config, "app")
 
     def _settings_with(self, **arguments: Any) -> Settings:
         """Return the run's settings with those arguments of a test that are not None."""
@@ -161,7 +183,7 @@ class Chaos:
         """Return the run's settings without those that describe its `--app`. The test fails if that is unclear."""
         __tracebackhide__ = True
         settings = self._settings
-        if settings.app != OPTIONS["app"].default or is_set(self._request.config, "app"):
+        if self._run_names_app():
             settings = replace(settings, app_url="", app_header=[], app_ca="", app_expect="")
             return replace(settings, locustfile="", locust_host="", policy_traffic=False)
         if settings.app_url or (_locustfile(settings) and not has_locustfile):
@@ -175,9 +197,7 @@ class Chaos:
     def _run(self, fault: str, target: str, settings: Settings) -> Experiment:
         """Run the fault and record its result for the reports. A signal ends the session afterwards."""
         __tracebackhide__ = True
-        fault_id = runner.find_experiment(fault)[1].id
-        if not target and fault_id == ZONE_FAULT:
-            target = runner.busiest_target(fault, settings)
+        target = target or aiming.default_target(fault, settings)
         with interrupt.track_signals() as was_interrupted:
             result = runner.run(fault, settings, target)
             self._request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))

@@ -61,6 +61,7 @@ class FaultBlock:
         """Wait until Kubernetes has done what it can while the fault lasts: replace pods, or finish a rollout or drain.
 
         The test fails if that takes longer than `within_s` seconds from the injection; each fault has a default.
+        For a blocked drain, which goes on when the test lets it, they count from this call.
 
         Raises:
             RuntimeError: The fault is not in place.
@@ -69,11 +70,13 @@ class FaultBlock:
         run = self._run
         if self.times.proven == NEVER or self.times.rollback_started < NEVER:
             raise RuntimeError(f"{self} is not in place; wait for the recovery within its block, after its start")
-        if within_s is not None:
-            run.experiment = replace(run.experiment, observe_s=(0, within_s))
+        limits = run.experiment.observe_s
+        shortest_s, timeout_s = limits if within_s is None else (0, within_s)
+        is_held_up = run.experiment.target in run.fault.retried_targets
+        deadline = (run.clock.now() if is_held_up else self.times.injection_finished) + timeout_s
+        run.experiment = replace(run.experiment, observe_s=(shortest_s, deadline - self.times.injection_finished))
         self._block.wait_for_recovery()
-        timeout_s = run.experiment.observe_s[1]
-        deadline = self.times.injection_finished + timeout_s
+        run.experiment = replace(run.experiment, observe_s=limits)
         steps = recovery_steps(run.fault.observers, run.observed)
         missing = [step.description for step in steps if step.poller and (step.at or NEVER) > deadline]
         if missing or not run.recovered:

@@ -136,9 +136,9 @@ RELATED_FAULTS = {
 }
 """Further faults that are a case of each scenario. Harm from them counts for its cells, also for those of callers."""
 ROLLOUT_KINDS = ("Deployment", "Rollout")
-"""The kinds of workloads of which a fault can roll out a test revision."""
+"""The kinds of workloads of which a planned fault rolls out a test revision."""
 FAULT_KINDS = (*ROLLOUT_KINDS, "StatefulSet", "Cluster")
-"""The kinds of workloads that faults can target."""
+"""The kinds of workloads that planned faults target."""
 
 
 class Effect(StrEnum):

@@ -3,31 +3,41 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from typing import cast
 
 import msgspec
+from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import FAULT_KINDS, ROLLOUT_KINDS
 from evenkeel.chaos.safety.preflight import Permission, allow
 from evenkeel.kube import decode
 from evenkeel.kube.access import ClusterError
 from evenkeel.kube.kinds import by_model
-from evenkeel.kube.objects.base import CustomResource, Kind, Object
+from evenkeel.kube.objects.base import CustomResource, Kind, Metadata, Object
 from evenkeel.kube.objects.networking import Service
-from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.objects.workload import Deployment, StatefulSet
+from evenkeel.kube.objects.pod import LabelSelector, Pod, PodTemplate
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet, StatefulSetSpec
 from evenkeel.kube.rest import Rest, RestError, resource_path
-from evenkeel.kube.selectors import matches_map
+from evenkeel.kube.selectors import matches, matches_map
 from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.views.rollout import REVISION_LABEL
 from evenkeel.model.simulation.registry import CUSTOM_WORKLOADS
 
 DEPLOYMENT = "Deployment"
 STATEFUL_SET = "StatefulSet"
+DAEMON_SET = "DaemonSet"
 SERVICE = "Service"
-_BUILT_IN: dict[str, type[Object]] = {DEPLOYMENT: Deployment, STATEFUL_SET: StatefulSet, SERVICE: Service}
+POD = "Pod"
+CONTROLLER_REVISION_KINDS = (STATEFUL_SET, DAEMON_SET)
+TEMPLATE_KINDS = (*ROLLOUT_KINDS, *CONTROLLER_REVISION_KINDS)
+"""The kinds of workloads that replace their pods when `spec.template` changes."""
+_JOB = "Job.batch"
+
+Workload = Deployment | StatefulSet | DaemonSet
+_WORKLOADS: dict[str, type[Workload]] = {DEPLOYMENT: Deployment, STATEFUL_SET: StatefulSet, DAEMON_SET: DaemonSet}
+_BUILT_IN: dict[str, type[Object]] = {**_WORKLOADS, SERVICE: Service}
 _KINDS = {kind.lower(): kind for kind in (*_BUILT_IN, *CUSTOM_WORKLOADS)}
 NAME_FORMATS = f"NAMESPACE/NAME of a Deployment, or KIND/NAMESPACE/NAME with one of {', '.join(_KINDS)} as KIND"
-
-Workload = Deployment | StatefulSet
 
 
 class Application(msgspec.Struct, frozen=True):
@@ -37,6 +47,7 @@ class Application(msgspec.Struct, frozen=True):
     namespace: str
     name: str
     service: str = ""
+    replicas: int = 0  # the pods that it must have, if it is known only by them
 
     def __str__(self) -> str:
         return f"{self.kind} {self.namespace}/{self.name}"
@@ -47,8 +58,19 @@ class Application(msgspec.Struct, frozen=True):
         return self.kind in CUSTOM_WORKLOADS
 
     @property
+    def is_known_by_pods(self) -> bool:
+        """Whether it is a pod without a controller, or a controller of an unknown kind, which is never read."""
+        return self.kind not in _KINDS.values()
+
+    def includes(self, pod: Pod) -> bool:
+        """Return whether a pod that the workload's selector matches belongs to the application."""
+        return not self.is_known_by_pods or _controller(pod) == (self.kind, self.name)
+
+    @property
     def permissions(self) -> tuple[Permission, ...]:
         """The permissions needed to read the application, including the lookup by its Service."""
+        if self.is_known_by_pods:
+            return allow("get", "pods", "", self.namespace)
         kind = _api_kind(self.kind)
         own = allow("get", kind.plural, kind.group, self.namespace)
         if self.kind != SERVICE and not self.service:
@@ -59,8 +81,15 @@ class Application(msgspec.Struct, frozen=True):
 
 def fault_permissions(declared: Iterable[Permission], applications: Sequence[Application]) -> list[Permission]:
     """Return what a fault needs for these applications. One that patches Deployments also patches their equivalents."""
-    namespace = applications[0].namespace
+    if not applications:
+        return list(declared)
+    first = applications[0]
+    namespace = first.namespace
     needed = [permission.within(namespace) for permission in declared]
+    if first.kind in CONTROLLER_REVISION_KINDS and Permission("delete", "replicasets", "apps", namespace) in needed:
+        equivalents = {"deployments": _api_kind(first.kind).plural, "replicasets": "controllerrevisions"}
+        needed = [replace(each, resource=equivalents.get(each.resource, each.resource)) for each in needed]
+        needed += allow("delete", "pods", "", namespace) if first.kind == STATEFUL_SET else ()
     if Permission("patch", "deployments", "apps", namespace) in needed:
         kinds = [_api_kind(app.kind) for app in applications if app.is_custom and app.kind in ROLLOUT_KINDS]
         needed += [Permission("patch", kind.plural, kind.group, namespace) for kind in kinds]
@@ -79,7 +108,7 @@ def parse(text: str, namespace: str = "") -> tuple[Application, ...]:
         kind = _KINDS.get(parts.pop(0).lower()) if len(parts) == 3 else DEPLOYMENT
         if kind is None or len(parts) != 2 or not all(parts):
             raise ValueError(f"--app {item!r}: write {NAME_FORMATS}; with commas between several")
-        applications.append(Application(kind, *parts))
+        applications.append(Application(kind, parts[0], parts[1]))
     if not applications:
         raise ValueError(f"--app names no application: write {NAME_FORMATS}")
     return tuple(dict.fromkeys(applications))
@@ -97,13 +126,15 @@ def api_path(app: Application) -> str:
 
 
 def workload(rest: Rest, app: Application) -> Workload:
-    """Return the application's Deployment or StatefulSet, or the equivalent of its custom resource.
+    """Return the application's built-in workload, or the equivalent of its custom resource or of its pods.
 
     Raises:
         RestError: It is missing or can't be read.
     """
+    if app.is_known_by_pods:
+        return _equivalent_of_pods(rest, app)
     if not app.is_custom:
-        return rest.get(api_path(app), StatefulSet) if app.kind == STATEFUL_SET else rest.get(api_path(app), Deployment)
+        return cast(Workload, rest.get(api_path(app), _WORKLOADS.get(app.kind, Deployment)))
 
     def read_deployment(name: str) -> Deployment | None:
         return rest.find(api_path(Application(DEPLOYMENT, app.namespace, name)), Deployment)
@@ -115,7 +146,46 @@ def workload(rest: Rest, app: Application) -> Workload:
     except (Unreadable, msgspec.ValidationError) as error:
         raise RestError(f"{app} can't be read: {error}; check its spec") from error
     assert isinstance(equivalent, Workload)
-    return msgspec.structs.replace(equivalent, metadata=resource.metadata)
+    return replace(equivalent, metadata=resource.metadata)
+
+
+def owner_of(rest: Rest, pod: Pod) -> Application:
+    """Return the workload that owns `pod`, or the pod itself if it has no controller. Raises `RestError`."""
+    for kind, custom in CUSTOM_WORKLOADS.items():
+        if name := custom.owner_name(pod):
+            return Application(kind, pod.namespace, name)
+    kind, name = _controller(pod)
+    if kind in (f"{STATEFUL_SET}.apps", f"{DAEMON_SET}.apps"):
+        return Application(kind.removesuffix(".apps"), pod.namespace, name)
+    if kind == "ReplicaSet.apps":
+        app = Application(DEPLOYMENT, pod.namespace, name.removesuffix(f"-{pod.labels.get(REVISION_LABEL)}"))
+        deployment = rest.find(api_path(app), Deployment)
+        if deployment is not None and matches(deployment.spec.selector, pod.labels):
+            return app
+    app = Application(kind, pod.namespace, name)
+    # Nothing replaces a pod without a controller, and those of a Job may finish.
+    return app if kind in (POD, _JOB) else replace(app, replicas=len(_running_pods(rest, app)))
+
+
+def _controller(pod: Pod) -> tuple[str, str]:
+    """Return the KIND.GROUP and name of the pod's controller. Operators reuse kinds such as StatefulSet and Cluster."""
+    owner = pod.controller
+    if owner is None:
+        return POD, pod.name
+    return f"{owner.kind}.{owner.api_version.partition('/')[0]}", owner.name
+
+
+def _running_pods(rest: Rest, app: Application) -> list[Pod]:
+    pods = rest.items(resource_path("pods", app.namespace), Pod)
+    return [pod for pod in pods if app.includes(pod) and not pod.finished and not pod.metadata.deletion_timestamp]
+
+
+def _equivalent_of_pods(rest: Rest, app: Application) -> StatefulSet:
+    """Its selector matches every pod, because an operator may change any label. `Application.includes` narrows it."""
+    pods = _running_pods(rest, app)
+    template = PodTemplate(metadata=pods[0].metadata, spec=pods[0].spec) if pods else PodTemplate()
+    spec = StatefulSetSpec(replicas=max(app.replicas, len(pods)), selector=LabelSelector(), template=template)
+    return StatefulSet(metadata=Metadata(name=app.name, namespace=app.namespace), spec=spec)
 
 
 def rollout_obstacle(rest: Rest, app: Application) -> str:
@@ -125,6 +195,8 @@ def rollout_obstacle(rest: Rest, app: Application) -> str:
 
 def exists(rest: Rest, app: Application) -> bool:
     """Return whether the object that `app` names exists. Raises `RestError` if the request fails."""
+    if app.is_known_by_pods:
+        return bool(_running_pods(rest, app))
     return rest.find(api_path(app), Object) is not None
 
 
@@ -152,7 +224,9 @@ def resolve(rest: Rest, app: Application) -> Application:
     if app.kind != SERVICE:
         return app
     service = rest.get(api_path(app), Service)
-    workloads: list[Workload] = [*rest.items(resource_path("apps/v1/deployments", app.namespace), Deployment)]
+    workloads: list[Deployment | StatefulSet] = [
+        *rest.items(resource_path("apps/v1/deployments", app.namespace), Deployment)
+    ]
     workloads += rest.items(resource_path("apps/v1/statefulsets", app.namespace), StatefulSet)
     matching = [w for w in workloads if matches_map(service.spec.selector, w.spec.template.metadata.labels or {})]
     selected = [Application(type(each).__name__, app.namespace, each.name, app.name) for each in matching]

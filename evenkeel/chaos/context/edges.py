@@ -18,7 +18,7 @@ _ADDRESS = re.compile(r"(?:([a-z0-9][a-z0-9.-]*)|\[([0-9a-f:]+)\]):([0-9]{1,5})"
 MAX_PORT = 65_535
 
 
-class ServiceName(msgspec.Struct, frozen=True):
+class ServiceName(msgspec.Struct, frozen=True, tag=True):
     """A Service in the cluster."""
 
     namespace: str
@@ -28,7 +28,7 @@ class ServiceName(msgspec.Struct, frozen=True):
         return f"Service {self.namespace}/{self.name}"
 
 
-class Address(msgspec.Struct, frozen=True, order=True):
+class Address(msgspec.Struct, frozen=True, order=True, tag=True):
     """A host name or IP address, with a port."""
 
     host: str
@@ -80,7 +80,7 @@ class EdgeObservation(msgspec.Struct, kw_only=True):
     restarted: bool = False
 
 
-def parse(values: Iterable[str], namespace: str = "") -> tuple[NamedEdge, ...]:
+def parse(values: Iterable[str | NamedEdge], namespace: str = "") -> tuple[NamedEdge, ...]:
     """Parse the values of `--edge`. Both ends may also be references: `Deployment shop/web=Service shop/db`.
 
     A caller without a namespace is in `namespace`, and a Service without one is in its caller's.
@@ -88,19 +88,23 @@ def parse(values: Iterable[str], namespace: str = "") -> tuple[NamedEdge, ...]:
     Raises:
         ValueError: A value has an invalid format.
     """
-    return tuple(dict.fromkeys(_parse_edge(value, namespace) for value in values))
+    return tuple(dict.fromkeys(_parse_edge(each, namespace) if isinstance(each, str) else each for each in values))
 
 
 def _parse_edge(value: str, namespace: str) -> NamedEdge:
-    invalid = ValueError(f"--edge {value!r}: write {EDGE_FORMAT}")
     caller_name, _, dependency = (part.strip() for part in value.partition("="))
     try:
         [caller] = application.parse(caller_name.replace(" ", "/"), namespace)
+        return edge_to(caller, dependency)
     except ValueError:
-        raise invalid from None
+        raise ValueError(f"--edge {value!r}: write {EDGE_FORMAT}") from None
+
+
+def edge_to(caller: Application, dependency: str) -> NamedEdge:
+    """Return the edge from `caller` to a Service or an address. Raises `ValueError` if `dependency` is neither."""
     if service := _SERVICE.fullmatch(dependency):
         return NamedEdge(caller, ServiceName(service[1] or caller.namespace, service[2]))
     address = _ADDRESS.fullmatch(dependency.lower())
     if address is None or not 0 < int(address[3]) <= MAX_PORT:
-        raise invalid
+        raise ValueError(f"the dependency {dependency!r} of {caller} is neither a Service nor HOST:PORT")
     return NamedEdge(caller, Address(address[1] or address[2], int(address[3])))

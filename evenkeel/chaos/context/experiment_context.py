@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 import msgspec
 
 from evenkeel.chaos.context import application
+from evenkeel.chaos.context.aim import Aim, NamedWorkloads
 from evenkeel.chaos.context.application import Application, Workload
 from evenkeel.chaos.context.edges import NamedEdge
 from evenkeel.chaos.context.labelled_system import LabelledSystem
@@ -16,7 +17,7 @@ from evenkeel.chaos.safety.preflight import ClusterState, require_healthy
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.cluster import Lease, Node
 from evenkeel.kube.objects.pod import LabelSelector, Pod
-from evenkeel.kube.objects.workload import Deployment
+from evenkeel.kube.objects.workload import DaemonSet, Deployment
 from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
 
@@ -34,7 +35,7 @@ class ExperimentContext(msgspec.Struct):
 
     cluster: Cluster
     rest: Rest
-    applications: Sequence[Application]  # all are measured; faults target the first
+    applications: Sequence[Application]  # all are measured; faults target the first; a block may have none
     target: str = ""  # which of the fault's targets the experiment is about
     internal_routes: Sequence[str] = ()
     """The routes that probe pods use inside the cluster (the policy's `inside`). If empty, no probe pods start."""
@@ -42,16 +43,17 @@ class ExperimentContext(msgspec.Struct):
     edges: Sequence[NamedEdge] = ()  # those that the fault hits; their callers are among `applications`
     leader_selector: str = ""  # --leader
     labelled_system: LabelledSystem | None = None  # kept from preflight on: it can't be found while it has no leader
+    on: Aim | None = None  # what the fault must hit; None lets it choose
     other_faults: OtherFaults | None = None
     awaited_applications: list[Application] = []  # those of inner blocks, which must become healthy too
 
     @property
     def app_namespace(self) -> str:
-        return self.applications[0].namespace
+        return self.applications[0].namespace if self.applications else ""
 
     @property
     def app_name(self) -> str:
-        return self.applications[0].name
+        return self.applications[0].name if self.applications else ""
 
     def about(self, app: Application) -> ExperimentContext:
         """Return a copy whose only application is `app`."""
@@ -66,7 +68,7 @@ class ExperimentContext(msgspec.Struct):
     @property
     def app(self) -> str:
         """The kind, namespace and name of the application that faults target."""
-        return str(self.applications[0])
+        return str(self.applications[0]) if self.applications else ""
 
     def workload(self) -> Workload:
         """Return the workload that faults target.
@@ -90,7 +92,10 @@ class ExperimentContext(msgspec.Struct):
 
     def app_pods(self, selector: LabelSelector | None = None) -> list[Pod]:
         """Return the application's pods that have not finished. Raises `RestError` if they can't be listed."""
-        return self.pods(self.app_namespace, selector or self.workload().spec.selector)
+        if not self.applications:
+            return []
+        pods = self.pods(self.app_namespace, selector or self.workload().spec.selector)
+        return list(filter(self.applications[0].includes, pods))
 
     def pods(self, namespace: str, selector: LabelSelector | None) -> list[Pod]:
         """Return the selected pods that have not finished. Raises `RestError` if they can't be listed."""
@@ -144,23 +149,36 @@ class ExperimentContext(msgspec.Struct):
     def _application_problems(self, app: Application) -> list[str]:
         workload = application.workload(self.rest, app)
         desired = desired_replicas(workload)
-        ready = sum(p.ready for p in self.pods(app.namespace, workload.spec.selector))
+        ready = sum(p.ready for p in self.pods(app.namespace, workload.spec.selector) if app.includes(p))
         if ready < desired:
             return [f"{app} {ready} of {desired} replicas Ready"]
         return [f"{app} has not finished its rollout"] if is_rolling_out(workload) else []
 
 
+def targeted(context: ExperimentContext) -> list[ExperimentContext]:
+    """Return a context for each application that the fault targets."""
+    on = context.on
+    return [context.about(app) for app in on.applications] if isinstance(on, NamedWorkloads) else [context]
+
+
 def desired_replicas(workload: Workload) -> int:
-    """Return `spec.replicas`, which defaults to 1."""
+    """Return `spec.replicas`, which defaults to 1, or the number of nodes that should run a DaemonSet."""
+    if isinstance(workload, DaemonSet):
+        return workload.status.desired_number_scheduled
     return 1 if workload.spec.replicas is None else workload.spec.replicas
 
 
 def is_rolling_out(workload: Workload) -> bool:
     """Return whether the workload's controller is still replacing pods, or has not observed the latest spec."""
-    status = workload.status
-    if not status.observed_generation:
+    observed = workload.status.observed_generation
+    if not observed:
         return False  # the controller has not reported a status
-    counts = {status.replicas, status.available_replicas}
+    if isinstance(workload, DaemonSet):
+        counts = {workload.status.number_ready}
+        if workload.spec.update_strategy.type == "RollingUpdate":
+            counts.add(workload.status.updated_number_scheduled)
+    else:
+        counts = {workload.status.replicas, workload.status.available_replicas}
     if isinstance(workload, Deployment):  # a StatefulSet can be configured to keep pods on an old revision
-        counts.add(status.updated_replicas)
-    return counts != {desired_replicas(workload)} or status.observed_generation < workload.metadata.generation
+        counts.add(workload.status.updated_replicas)
+    return counts != {desired_replicas(workload)} or observed < workload.metadata.generation

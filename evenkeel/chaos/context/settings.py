@@ -16,6 +16,7 @@ import msgspec
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile, measurements, policy_file
 from evenkeel.chaos.context import application
+from evenkeel.chaos.context.aim import Aim
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.edges import NamedEdge
 from evenkeel.chaos.context.edges import parse as parse_edges
@@ -47,8 +48,9 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     stop_on_query: Sequence[str] = ()  # EVENKEEL_STOP_ON_QUERY: PromQL; the variable holds one expression
     stop_on_alert: Sequence[str] = ()  # EVENKEEL_STOP_ON_ALERT: globs of alert names; the variable holds one
     run_directory: str = ""  # EVENKEEL_RUN_DIR: samples are kept there; empty: kept beside the undo journals
-    app: str = "reference/web"  # EVENKEEL_APP: the applications, separated by commas; faults target the first
-    edges: Sequence[str] = ()  # EVENKEEL_EDGES: CALLER=DEPENDENCY, for dependency-block and dependency-delay
+    app: str | tuple[Application, ...] = "reference/web"  # EVENKEEL_APP: with commas; faults target the first
+    on: Aim | None = None  # what a test or a plan aims the fault at
+    edges: Sequence[str | NamedEdge] = ()  # EVENKEEL_EDGES: CALLER=DEPENDENCY, for the faults on dependencies
     dependencies_file: str = ""  # EVENKEEL_DEPENDENCIES_FILE: empty: evenkeel-dependencies.yaml, where it is found
     leader: str = ""  # EVENKEEL_LEADER: the label selector of a database's leader, for the target `labelled`
     load_peak: float = 100.0  # requests a second at a service of the user's
@@ -89,7 +91,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     @property
     def applications(self) -> tuple[Application, ...]:
         """The applications that `app` names. Raises `ValueError` if its format is invalid."""
-        return application.parse(self.app, self.namespace)
+        return application.parse(self.app, self.namespace) if isinstance(self.app, str) else self.app
 
     @property
     def named_edges(self) -> tuple[NamedEdge, ...]:
@@ -162,7 +164,7 @@ def _load_profile(requested: str, policy: Path | None, provider: str, kubeconfig
 def option_names() -> set[str]:
     """Return the names of the options that `from_options` accepts."""
     derived = {*_FIELDS_BY_OPTION.values(), "context_named_by_user", "policy_traffic", "must_survive", "max_outage_s"}
-    return set(Settings.__struct_fields__) - derived | set(_FIELDS_BY_OPTION)
+    return set(Settings.__struct_fields__) - derived - {"on"} | set(_FIELDS_BY_OPTION)
 
 
 def from_options(options: Mapping[str, Any]) -> Settings:

@@ -15,6 +15,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.faults.retries import Retries
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.history.node_replacement import VictimNodes
@@ -38,6 +39,7 @@ class Injection(msgspec.Struct):
     before: Evidence = {}
     after: Evidence = {}
     journal_entry: int | None = None
+    retries: Retries = msgspec.field(default_factory=Retries)
 
 
 class ExperimentRun(msgspec.Struct):
@@ -57,6 +59,7 @@ class ExperimentRun(msgspec.Struct):
     monitor: Monitor = msgspec.field(default_factory=Monitor)
     session: SafetySession | None = None
 
+    aimed_at_control_plane: bool = False
     victim: Victim = NO_VICTIM
     injection: Injection = msgspec.field(default_factory=Injection)
     times: FaultTimes = msgspec.field(default_factory=FaultTimes)
@@ -77,7 +80,7 @@ class ExperimentRun(msgspec.Struct):
     @property
     def tests_control_plane(self) -> bool:
         """Whether the control plane is the subject of the experiment."""
-        return self.experiment.target in self.fault.control_plane_targets
+        return self.aimed_at_control_plane or self.experiment.target in self.fault.control_plane_targets
 
     @property
     def is_nested(self) -> bool:

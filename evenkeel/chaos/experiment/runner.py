@@ -15,7 +15,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.measuring import preflight
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.run import run as run_one
-from evenkeel.chaos.experiment.steps import consent, injection, preparation
+from evenkeel.chaos.experiment.steps import consent, injection, preparation, selection
 from evenkeel.chaos.faults import experiment
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.faults.experiment import Experiment, UnknownExperimentError
@@ -86,6 +86,8 @@ def run(name: str, settings: Settings, target: str = "", audits: Audits | None =
     chosen, fault = find_experiment(name, target)
     if not settings.allow_disruption:
         raise UsageError(DISRUPTION_NOT_ALLOWED)
+    if chosen.target in fault.retried_targets:
+        raise UsageError(f"{chosen.name}: the target {chosen.target} does not end by itself; use it in `chaos.fault`")
     return run_one(chosen, settings, fault, audits=audits)
 
 
@@ -122,7 +124,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault) -> Plan:
         refusals.append(str(error))
     if not experiment_run.not_applicable and not preparation.beyond_namespace(experiment_run.context, fault):
         try:
-            victim = fault.select(experiment_run.context, chosen.target)
+            victim = selection.select(experiment_run.context, fault)
             action = f"{fault.title}: {victim}"
             radius = consent.blast_radius(experiment_run.context, fault, victim)
             refusals += [str(refusal) for refusal in injection.refusals(experiment_run, victim, radius)]

@@ -7,10 +7,11 @@ direct subclass of `Fault`. Faults share behavior by listing the same observers,
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
+from evenkeel.chaos.context.aim import Aim
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.experiment import Experiment
@@ -50,6 +51,13 @@ class Fault(ABC):
     """The targets that test the application. A victim of these that has none of its Ready pods is refused."""
     control_plane_targets: Collection[str] = ()
     """The targets that test the control plane. Only for these is the Kubernetes API probed at the full rate."""
+    aims: Collection[type[Aim]] = ()
+    """The kinds of object at which the fault can be aimed. `select` must then return what `context.on` names."""
+    choosing_targets: Collection[str] = ()
+    """The targets that choose a victim by its role, so that a test can't also name one."""
+    retried_targets: ClassVar[Mapping[str, Callable[[ExperimentContext, Victim], Evidence]]] = {}
+    """The targets that the cluster holds up until a test lets them go on, each with the attempt that is repeated from
+    `inject` until the rollback. Its result is added to the evidence."""
 
     requirements: Requirements = Requirements()
     disruption: Disruption = Disruption()

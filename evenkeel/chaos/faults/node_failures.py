@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 import msgspec
 
 from evenkeel.base.timing.waiting import attempts, run_concurrently
+from evenkeel.chaos.context.aim import NamedNode, NamedZone
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, replacements
 from evenkeel.chaos.faults.disruption import Disruption
@@ -41,6 +42,31 @@ def busiest_worker(context: ExperimentContext) -> Victim:
         raise NoVictimError(f"no worker runs a Ready pod of {context.app}; name another application with --app")
     node = min(pod_counts, key=lambda node: (-pod_counts[node], node))
     return with_lost_replica_count(context, Victim("Node", node, nodes=(node,)))
+
+
+def chosen_node(context: ExperimentContext) -> Victim:
+    """Return the node at which the fault is aimed, or else the `busiest_worker`."""
+    if isinstance(context.on, NamedNode):
+        return with_lost_replica_count(context, Victim("Node", context.on.name, nodes=(context.on.name,)))
+    return busiest_worker(context)
+
+
+def failing_node(context: ExperimentContext) -> Victim:
+    """Return the `chosen_node` with the components whose leaders fail with it."""
+    victim = chosen_node(context)
+    led = elections.components_led_from(context, victim.node) if context.on is not None else ()
+    return msgspec.structs.replace(victim, leader_of=tuple(led))
+
+
+def named_with_leaders(context: ExperimentContext, on: NamedNode | NamedZone, kind: str) -> Victim:
+    """Return the victim for a named node or zone, with its role in etcd. Raises `EtcdUnavailableError`."""
+    victim = nodes_with_leaders(context, on.nodes(context.cluster), etcd.leadership(context).leader, kind, on.name)
+    return with_lost_replica_count(context, victim)
+
+
+def is_control_plane(context: ExperimentContext, name: str) -> bool:
+    """Return whether the node with this name belongs to the control plane. Raises `RestError`."""
+    return any(node.control_plane for node in context.nodes() if node.name == name)
 
 
 def nodes_with_leaders(
@@ -78,7 +104,7 @@ def with_lost_replica_count(context: ExperimentContext, victim: Victim) -> Victi
     """
     ready = [pod for pod in context.app_pods() if pod.ready]
     count = sum(pod.spec.node_name in victim.nodes for pod in ready)
-    share = f"runs {count} of {len(ready)} Ready pods of {context.app}"
+    share = f"runs {count} of {len(ready)} Ready pods of {context.app}" if context.app else ""
     return msgspec.structs.replace(victim, replicas=count, reason=", ".join(filter(None, (victim.reason, share))))
 
 

@@ -19,7 +19,7 @@ from evenkeel.chaos.history.observer import Poller
 class Poll:
     """An observer that adds a poller to the experiment's default ones. Its changes go into the `Observation`."""
 
-    create_poller: Callable[[ExperimentContext], Poller]
+    create_poller: Callable[[ExperimentContext], Poller | None]  # None if this experiment needs none
 
 
 @dataclass(frozen=True)
@@ -58,7 +58,8 @@ FaultObserver = Poll | Probe | Write | Steps | Until
 
 def pollers(observers: Sequence[FaultObserver], context: ExperimentContext) -> list[Poller]:
     """Return the pollers of the `Poll` observers."""
-    return [observer.create_poller(context) for observer in observers if isinstance(observer, Poll)]
+    created = [observer.create_poller(context) for observer in observers if isinstance(observer, Poll)]
+    return [poller for poller in created if poller is not None]
 
 
 def probe_targets(observers: Sequence[FaultObserver], context: ExperimentContext) -> list[Target]:

@@ -23,6 +23,7 @@ class Victim(msgspec.Struct, frozen=True):
     reason: str = ""  # why it was selected, for display only
     leader_of: tuple[str, ...] = ()  # the control-plane components, or etcd, whose leader fails with it
     replicas: int = 0  # the application's Ready pods that fail with it and must be replaced
+    spares_application: bool = False  # a service of a node that runs no Ready pod of the application
     container: str = ""
     owner: str = ""  # the controller of a pod that the fault creates
     addresses: tuple[str, ...] = ()  # the IP address of a server, or the peer URLs of an etcd member

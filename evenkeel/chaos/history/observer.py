@@ -167,18 +167,21 @@ class Observer:
         context = self._context
         rest = self._context.rest
         nodes = CachedList(rest, "/api/v1/nodes", Node)
-        slices = CachedList(
-            rest, resource_path("discovery.k8s.io/v1/endpointslices", context.app_namespace), EndpointSlice
-        )
         static = CachedList(rest, resource_path("pods", "kube-system"), Pod, {"labelSelector": "tier=control-plane"})
-        pollers = [
+        of_cluster = [
             Poller(LEASES, self._leases, LIGHT_POLL_S if light else 0.2),
             Poller(NODES, lambda: {f"node/{n.name}": "Ready" if n.ready else "not Ready" for n in nodes.read()}, 0.5),
-            Poller(ENDPOINTS, lambda: _endpoints(slices.read()), 0.2),
-            Poller(PODS, lambda: {f"pods/{context.app_name}": pod_states(context.app_pods(selector))}),
             Poller(STATIC_PODS, lambda: _static_pods(static.read()), LIGHT_POLL_S if light else 1.0),
         ]
-        return [poller for poller in pollers if not context.cluster.confined_to or poller.name in (ENDPOINTS, PODS)]
+        pollers = [] if context.cluster.confined_to else of_cluster
+        if context.applications:
+            path = resource_path("discovery.k8s.io/v1/endpointslices", context.app_namespace)
+            slices = CachedList(rest, path, EndpointSlice)
+            pollers += [
+                Poller(ENDPOINTS, lambda: _endpoints(slices.read()), 0.2),
+                Poller(PODS, lambda: {f"pods/{context.app_name}": pod_states(context.app_pods(selector))}),
+            ]
+        return pollers
 
     def _leases(self) -> Mapping[str, Any]:
         elections = self._elections.poll()

@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from math import inf
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
+from evenkeel.chaos.context.aim import Aim, NamedNode, NamedWorkloads, NamedZone
+from evenkeel.chaos.context.application import SERVICE
+from evenkeel.chaos.context.application import Application as NamedApplication
+from evenkeel.chaos.context.edges import edge_to
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.prove import aimed, durations
+from evenkeel.chaos.prove import durations
 from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S
 from evenkeel.chaos.prove.model import Application, PlannedFault
 
@@ -21,11 +25,13 @@ CALL_EXPERIMENT = "dependency-block"
 MAX_PROBED_SERVICES = 30  # each has up to two routes, and a probe pod has at most 64 targets
 OBSERVATION_FACTOR = 2.0  # over the estimate, so that a recovery which refutes it is still seen
 PREFLIGHT_TIMEOUT_S = 5.0  # the caller has waited for a healthy cluster
-_FAULTS_ON_NODES: Mapping[Scenario, Callable[[str], Fault]] = {
-    Scenario.NODE: aimed.PowerCutOf,
-    Scenario.ZONE: aimed.OutageOf,
-    Scenario.CONTROL_PLANE: aimed.ControlPlanePowerCutOf,
-    Scenario.DRAIN: aimed.DrainOf,
+_EXPERIMENTS: Mapping[Scenario, str] = {
+    Scenario.POD: "pod-kill",
+    Scenario.ROLLOUT: "rolling-update",
+    Scenario.NODE: "node-power-cut",
+    Scenario.ZONE: "zone-outage",
+    Scenario.CONTROL_PLANE: "master-power-cut",
+    Scenario.DRAIN: "node-drain",
 }
 
 
@@ -43,10 +49,9 @@ def prepare(application: Application, planned: PlannedFault, settings: Settings,
     settings = with_probed_services(settings, application, [*hit, *(each.service for each in planned.subjects)])
     if planned.scenario is None:
         experiment, fault = runner.find_experiment(CALL_EXPERIMENT)
-        edges = [f"service/{each.service}={application.call(each).reference}" for each in planned.subjects]
+        edges = [edge_to(_service(each.service), application.call(each).reference) for each in planned.subjects]
         return Prepared(experiment, replace(settings, edges=edges), fault)
-    fault = _aimed_fault(planned.scenario, planned.targets)
-    experiment, _ = runner.find_experiment(fault.id)
+    experiment, fault = runner.find_experiment(_EXPERIMENTS[planned.scenario])
     profile = settings.load_profile()
     limit_s = max(profile.budget(fault.id, step) for step in ("app", "replacement-ready"))
     wanted_s = max(OBSERVATION_FACTOR * planned.recovery_s, limit_s + durations.MIN_OBSERVATION_S)
@@ -55,22 +60,27 @@ def prepare(application: Application, planned: PlannedFault, settings: Settings,
     observe_s = (shortest_s, max(shortest_s, min(longest_s, max(wanted_s, RESPOND_WITHIN_S), available_s)))
     outage_s = min(longest_s, max(OBSERVATION_FACTOR * planned.outage_s, limit_s + durations.MIN_OBSERVATION_S))
     experiment = replace(experiment, observe_s=observe_s, respond_within_s=RESPOND_WITHIN_S, watch_outage_s=outage_s)
-    return Prepared(experiment, settings, fault)
+    return Prepared(experiment, replace(settings, on=_aim(planned.scenario, planned.targets)), fault)
 
 
 def with_probed_services(settings: Settings, application: Application, first: list[str]) -> Settings:
     """Return `settings` with the services that can be probed as its applications, beginning with those in `first`."""
     names = dict.fromkeys([*first, *application.services])
     probed = [name for name in names if not application.services[name].unsupported_reason]
-    return replace(settings, app=",".join(f"service/{name}" for name in probed[:MAX_PROBED_SERVICES]))
+    return replace(settings, app=tuple(map(_service, probed[:MAX_PROBED_SERVICES])))
 
 
-def _aimed_fault(scenario: Scenario, targets: tuple[str, ...]) -> Fault:
-    if scenario is Scenario.POD:
-        return aimed.PodKills(len(targets))
-    if scenario is Scenario.ROLLOUT:
-        return aimed.RollingUpdates(len(targets))
-    return _FAULTS_ON_NODES[scenario](targets[0])
+def _service(name: str) -> NamedApplication:
+    namespace, _, service = name.rpartition("/")
+    return NamedApplication(SERVICE, namespace, service)
+
+
+def _aim(scenario: Scenario, targets: tuple[str, ...]) -> Aim | None:
+    if scenario.traits.hits_one_workload:
+        return NamedWorkloads(tuple(map(_service, targets)))
+    if scenario is Scenario.ZONE:
+        return NamedZone(targets[0])
+    return NamedNode(targets[0]) if targets[0] else None  # without a name, the node of etcd's leader
 
 
 def dry_run(application: Application, planned: PlannedFault, settings: Settings) -> runner.Plan:

@@ -65,5 +65,6 @@ def restart(settings: Settings, service: str) -> None:
 def _context(settings: Settings, services: Collection[str]) -> ExperimentContext:
     cluster = settings.open_cluster()
     rest = Rest.for_cluster(cluster)
-    named = [application.Application(application.SERVICE, *service.split("/")) for service in services]
+    keys = [service.split("/") for service in services]
+    named = [application.Application(application.SERVICE, namespace, name) for namespace, name in keys]
     return ExperimentContext(cluster, rest, [application.resolve(rest, app) for app in named])

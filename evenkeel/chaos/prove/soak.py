@@ -64,7 +64,7 @@ def candidates(capabilities: Collection[Capability]) -> list[Candidate]:
         for fault, name in faults
         if fault.disruption.soak_safe and not fault.disruption.total_loss
         for target in fault.targets
-        if fault.requirements.capabilities_for(target) <= set(capabilities)
+        if target not in fault.retried_targets and fault.requirements.capabilities_for(target) <= set(capabilities)
     )
 
 

@@ -36,7 +36,7 @@ def _service_to_hit(application: Application, name: str, cell: Cell) -> str:
     cause = application.services.get(cell.chain[-1]) if cell.chain else None
     service = application.services[name] if cause is None or cause.unsupported_reason else cause
     if cell.scenario is Scenario.ROLLOUT and service.kind not in ROLLOUT_KINDS:
-        raise UnsupportedError(f"only a {' or '.join(ROLLOUT_KINDS)} can be rolled out")
+        raise UnsupportedError(f"only a {' or '.join(ROLLOUT_KINDS)} can be rolled out by a plan")
     return service.row.name
 
 

@@ -79,7 +79,12 @@ class AffectedService(msgspec.Struct, frozen=True, order=True):
 
 
 def read_affected(
-    rest: Rest, footprints: Sequence[Footprint], others: Sequence[Footprint] = (), *, confined: bool = False
+    rest: Rest,
+    footprints: Sequence[Footprint],
+    others: Sequence[Footprint] = (),
+    *,
+    confined: bool = False,
+    under_test: str = "",
 ) -> list[AffectedService]:
     """Return the services of a live cluster that any one of `footprints` covers, sorted by namespace and name.
 
@@ -93,7 +98,7 @@ def read_affected(
     for namespace in {footprint.namespace for footprint in footprints}:
         pods_path = resource_path("pods", namespace) if namespace else "/api/v1/pods"
         pods = rest.items(pods_path, Pod, timeout_s=LIST_TIMEOUT_S)
-        services.update(affected(footprints, pods, _read_slices(rest, namespace, confined), others))
+        services.update(affected(footprints, pods, _read_slices(rest, namespace, confined), others, under_test))
     return sorted(services)
 
 
@@ -113,17 +118,19 @@ def affected(
     pods: Iterable[Pod],
     slices: Iterable[EndpointSlice],
     others: Sequence[Footprint] = (),
+    under_test: str = "",
 ) -> list[AffectedService]:
     """Return the services whose Ready pods, or those of one of its ports, are all covered by one of `footprints`.
 
     A service that has no Ready pod now is left out, because the fault takes nothing from it. `others` are the
-    footprints of the faults that are in place at the same time.
+    footprints of the faults that are in place at the same time. The workload `under_test`, such as
+    "DaemonSet shop/agent", is a service whatever its kind.
     """
     ready = [pod for pod in pods if pod.ready]
     groups = _pods_by_service_port(ready, slices)
     # A Service that also selects other pods, such as one for metrics, must not hide the loss of a whole workload.
     represented = {frozenset(pod.metadata.uid for pod in members) for _, members in groups}
-    for workload, members in _pods_by_workload(ready).items():
+    for workload, members in _pods_by_workload(ready, under_test).items():
         if frozenset(pod.metadata.uid for pod in members) not in represented:
             groups.append((workload, members))
     covered = {
@@ -157,7 +164,7 @@ def _pods_by_service_port(ready: Sequence[Pod], slices: Iterable[EndpointSlice])
     return [(key, list(members.values())) for (key, _), members in groups.items()]
 
 
-def _pods_by_workload(ready: Sequence[Pod]) -> _Groups:
+def _pods_by_workload(ready: Sequence[Pod], under_test: str) -> _Groups:
     groups: _Groups = defaultdict(list)
     for pod in ready:
         owner = pod.controller
@@ -167,7 +174,7 @@ def _pods_by_workload(ready: Sequence[Pod]) -> _Groups:
                 groups[pod.namespace, pod.name, "Pod"].append(pod)
         elif owner.kind == "ReplicaSet" and revision:
             groups[pod.namespace, owner.name.removesuffix(f"-{revision}"), "Deployment"].append(pod)
-        elif owner.kind not in NON_SERVICE_OWNER_KINDS:
+        elif owner.kind not in NON_SERVICE_OWNER_KINDS or f"{owner.kind} {pod.namespace}/{owner.name}" == under_test:
             groups[pod.namespace, owner.name, owner.kind].append(pod)
     return groups
 

@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from evenkeel.chaos.context import application
+from evenkeel.chaos.context.experiment_context import desired_replicas
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.experiment import NODE_PROBE
 from evenkeel.kube import official_client
@@ -41,10 +42,10 @@ def targeting(settings: Settings, hypothesis: dict[str, Any], configuration: dic
     cluster = settings.open_cluster()
     rest = Rest.for_cluster(cluster)
     target = application.resolve(rest, settings.applications[0])
-    spec = application.workload(rest, target).spec
+    workload = application.workload(rest, target)
     configuration["app_namespace"] = target.namespace
-    configuration["app_selector"] = format_selector(spec.selector or LabelSelector())
-    configuration["app_replicas"] = 1 if spec.replicas is None else spec.replicas
+    configuration["app_selector"] = format_selector(workload.spec.selector or LabelSelector())
+    configuration["app_replicas"] = desired_replicas(workload)
     if cluster.confined_to:
         hypothesis["probes"] = [probe for probe in hypothesis["probes"] if probe["name"] != NODE_PROBE]
     with official_client.use_cluster(cluster):

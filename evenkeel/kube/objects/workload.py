@@ -128,6 +128,7 @@ class DaemonSetStatus(Model):
 
     desired_number_scheduled: int = 0
     number_ready: int = 0
+    updated_number_scheduled: int = 0
     number_misscheduled: int = 0
     observed_generation: int = 0
 

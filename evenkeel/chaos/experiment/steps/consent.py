@@ -37,7 +37,8 @@ def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> Bl
     try:
         footprints = fault.disruption.footprints(context, victim)
         others = context.other_faults.footprints if context.other_faults else ()
-        services = read_affected(context.rest, footprints, others, confined=bool(context.cluster.confined_to))
+        confined = bool(context.cluster.confined_to)
+        services = read_affected(context.rest, footprints, others, confined=confined, under_test=context.app)
         return BlastRadius(services, footprints=footprints)
     except ClusterError as error:
         return BlastRadius(error=str(error))

@@ -7,11 +7,12 @@ from fnmatch import fnmatchcase
 
 from evenkeel.base import progress
 from evenkeel.base.crash import raise_if_crash
-from evenkeel.base.result.matrix import ROLLOUT_KINDS
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.aim import NamedNode, NamedZone
+from evenkeel.chaos.context.application import TEMPLATE_KINDS
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.steps import consent
+from evenkeel.chaos.experiment.steps import consent, selection
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.node_replacement import VictimNodes
@@ -47,7 +48,9 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
     ]
     if outside:
         return outside
-    if run.experiment.target in fault.application_targets and not _is_hit(context, victim):
+    # A node may be named because a dependency runs there. The test or the plan then judges what that has shown.
+    may_miss = isinstance(context.on, NamedNode | NamedZone) and not run.settings.must_survive
+    if run.experiment.target in fault.application_targets and not may_miss and not selection.is_hit(context, victim):
         advice = "the fault would not test it; spread its pods, or name another application with --app"
         return [Refusal(str(victim), f"has no Ready pod of {context.app}", advice)]
     if fault.id in permitted.beyond:
@@ -67,7 +70,7 @@ def prepare(run: ExperimentRun) -> None:
         GuardError: The watchdog is gone.
     """
     fault = run.fault
-    victim = fault.select(run.context, run.experiment.target)
+    victim = selection.select(run.context, fault)
     _accept(run, victim)
     run.injection.hit = _applications_hit(run.context, victim)
     for service in run.injection.blast_radius:
@@ -109,25 +112,13 @@ def read_evidence(run: ExperimentRun) -> None:
 
 def _applications_hit(context: ExperimentContext, victim: Victim) -> list[str] | None:
     """Return the workloads that lose Ready pods with the victim, and their Services; None for other kinds of victim."""
-    if victim.kind not in ("Pod", "Pods", "Node", "Zone", *ROLLOUT_KINDS):
+    if victim.kind not in ("Pod", "Pods", "Node", "Zone", *TEMPLATE_KINDS):
         return None
     hit = []
     for app in context.applications:
-        if _is_hit(context.about(app), victim):
+        if selection.is_hit(context.about(app), victim):
             hit += [str(app), f"Service {app.namespace}/{app.service}"] if app.service else [str(app)]
     return hit
-
-
-def _is_hit(context: ExperimentContext, victim: Victim) -> bool:
-    """Return whether the victim is the context's application, one of its Ready pods, or a node that runs one."""
-    app = context.applications[0]
-    if victim.kind in ROLLOUT_KINDS:
-        return app.kind in ROLLOUT_KINDS and app.namespace == victim.namespace and app.name in victim.names
-    return any(
-        pod.metadata.uid in victim.uids if victim.uids else pod.spec.node_name in victim.nodes
-        for pod in context.app_pods()
-        if pod.ready
-    )
 
 
 def inject(run: ExperimentRun) -> None:
@@ -145,6 +136,18 @@ def inject(run: ExperimentRun) -> None:
     run.times.injection_finished = run.clock.now()
     guard.check()  # raises if this process was paused, so that the change is rolled back at once
     logger.info("injected %s: %s", run.fault.title, run.victim)
+    _start_retries(run)
+
+
+def _start_retries(run: ExperimentRun) -> None:
+    retries = run.injection.retries
+
+    def check() -> None:
+        run.active_session.guard.check()
+        retries.check()
+
+    if attempt := run.fault.retried_targets.get(run.experiment.target):
+        retries.start(lambda context: attempt(context, run.victim), run.context.with_guard(check, run.monitor.change))
 
 
 def verify(run: ExperimentRun) -> None:
@@ -157,7 +160,7 @@ def verify(run: ExperimentRun) -> None:
         guard.check()  # no fault stays in place without a watchdog
         run.monitor.check()
         try:
-            run.injection.after = dict(fault.evidence(run.context, victim))
+            run.injection.after = {**fault.evidence(run.context, victim), **run.injection.retries.evidence}
             last_error = None
             if fault.verify(victim, run.injection.before, run.injection.after):
                 run.times.proven = run.clock.now()

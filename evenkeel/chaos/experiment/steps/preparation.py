@@ -10,12 +10,13 @@ from msgspec.structs import replace
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.model import NEEDS_CLUSTER
 from evenkeel.chaos.clients.probes import client
+from evenkeel.chaos.context.aim import NamedNode, NamedWorkloads, NamedZone
 from evenkeel.chaos.context.application import NAME_FORMATS, Application, exists, fault_permissions, resolve
 from evenkeel.chaos.context.edges import NamedEdge
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.steps import stop_conditions
+from evenkeel.chaos.experiment.steps import selection, stop_conditions
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
@@ -76,8 +77,9 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
     Raises:
         ClusterError: The cluster or the applications can't be read.
         ProfileError: The profile is invalid.
-        ValueError: `--app` or `--edge` has an invalid format, or `--app-rate` is out of range.
+        ValueError: `--app` or `--edge` is malformed, `--app-rate` is out of range, or the fault can't be aimed so.
     """
+    selection.check_aim(experiment, fault, settings.on)
     if not MIN_PROBE_RATE <= settings.app_rate <= MAX_PROBE_RATE:
         raise ValueError(
             f"--app-rate {settings.app_rate:g}: choose {MIN_PROBE_RATE} to {MAX_PROBE_RATE} requests a second"
@@ -87,17 +89,25 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
     rest = Rest.for_cluster(cluster)
     named_edges = settings.named_edges if fault.requirements.edges else ()
     edges = [replace(edge, caller=replace(resolve(rest, edge.caller), service="")) for edge in named_edges]
+    on = settings.on
+    if isinstance(on, NamedWorkloads):
+        on = NamedWorkloads(tuple(resolve(rest, app) for app in on.applications))
     context = ExperimentContext(
         cluster,
         rest,
         _applications(rest, settings, edges),
         edges=list(dict.fromkeys(edges)),
         target=experiment.target,
+        on=on,
         internal_routes=profile.inside_during(fault.id),
         leader_selector=settings.leader,
         external_url=settings.app_url or application_url(cluster),
     )
-    return ExperimentRun(experiment, fault, settings, context, profile, Observer(context))
+    run = ExperimentRun(experiment, fault, settings, context, profile, Observer(context))
+    if isinstance(on, NamedNode | NamedZone) and fault.requirements.capabilities and not cluster.confined_to:
+        named = on.nodes(cluster)
+        run.aimed_at_control_plane = any(node.control_plane and node.name in named for node in context.nodes())
+    return run
 
 
 def _applications(rest: Rest, settings: Settings, edges: Sequence[NamedEdge]) -> list[Application]:
@@ -139,7 +149,7 @@ def check(run: ExperimentRun) -> None:
         refusals = not_permitted(run.settings, run.profile, cluster)
         refusals += preflight.require_opt_in(fault.id, fault.disruption.total_loss, beyond)
         refusals += preflight.require_permissions(context.rest, permissions(context, fault), cluster.confined_to)
-        refusals += _missing_application(context.rest, context.applications[0])
+        refusals += _missing_application(context.rest, context.applications[0]) if context.applications else []
         if not refusals:
             if fault.requirements.why_not_applicable is not None:
                 run.not_applicable = fault.requirements.why_not_applicable(context)
@@ -221,7 +231,7 @@ def not_permitted(settings: Settings, profile: Profile, cluster: Cluster) -> lis
 
 
 def _missing_application(rest: Rest, app: Application) -> list[preflight.Refusal]:
-    """Return a refusal if `app` does not exist. Every fault is measured by its effect on an application."""
+    """Return a refusal if `app` does not exist."""
     if exists(rest, app):
         return []
     advice = f"name the application to probe with --app: {NAME_FORMATS}"
@@ -259,6 +269,6 @@ def application_url(cluster: Cluster) -> str:
 def start_observer(run: ExperimentRun) -> None:
     """Start polling the cluster, and wait for the state with which later ones are compared. Raises `RestError`."""
     follows_leaders = run.tests_control_plane or by_type(run.fault.checks, SingleLeader)
-    selector = run.context.workload().spec.selector
+    selector = run.context.workload().spec.selector if run.context.applications else None
     run.observer.start(selector, pollers(run.fault.observers, run.context), light=not follows_leaders)
     run.observer.wait_for_first_polls()

@@ -108,6 +108,9 @@ def roll_back(run: ExperimentRun) -> None:
     """
     if run.victim is NO_VICTIM or run.times.rollback_finished < NEVER:
         return
+    run.injection.retries.stop()
+    if run.injection.retries.problem:
+        run.problems.append(run.injection.retries.problem)
     run.times.rollback_started = run.clock.now()
     if run.injection.journal_entry is not None:
         progress.report("rolling back")

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 
+from evenkeel.chaos.context.aim import NamedZone
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.etcd import etcd
@@ -35,6 +36,8 @@ class ZoneOutage(Fault):
     }
     application_targets = tuple(targets)
     control_plane_targets = tuple(targets)
+    aims = (NamedZone,)
+    choosing_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_POWER}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )
@@ -44,6 +47,8 @@ class ZoneOutage(Fault):
     checks = (SingleLeader(),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
+        if isinstance(context.on, NamedZone):
+            return node_failures.named_with_leaders(context, context.on, "Zone")
         zones: dict[str, list[str]] = defaultdict(list)
         for node in context.cluster.nodes():
             if node.zone:

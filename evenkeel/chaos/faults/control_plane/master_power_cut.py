@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.etcd import etcd
@@ -9,7 +10,7 @@ from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import SingleLeader
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
-from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.kube.clusters.cluster import Capability
 
@@ -25,6 +26,8 @@ class ControlPlanePowerCut(Fault):
     title = "cut the power of a control-plane node"
     targets = {"leader": "the node of etcd's leader", "follower": "the node of an etcd follower"}
     control_plane_targets = tuple(targets)
+    aims = (NamedNode,)
+    choosing_targets = tuple(targets)
     requirements = Requirements(
         capabilities={Capability.NODE_POWER}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )
@@ -34,6 +37,10 @@ class ControlPlanePowerCut(Fault):
     checks = (SingleLeader(),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
+        if isinstance(context.on, NamedNode):
+            if not node_failures.is_control_plane(context, context.on.name):
+                raise NoVictimError(f"{context.on.name} is a worker; use the fault node-power-cut")
+            return node_failures.named_with_leaders(context, context.on, "Node")
         return node_failures.control_plane_node(context, leads_etcd=target == "leader")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

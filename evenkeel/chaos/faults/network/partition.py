@@ -9,6 +9,7 @@ from collections.abc import Mapping
 
 import msgspec
 
+from evenkeel.chaos.context.aim import NamedNode, NamedZone
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.etcd import etcd
@@ -42,6 +43,8 @@ class Partition(Fault):
     }
     application_targets = ("worker",)
     control_plane_targets = ("leader", "minority-master", "halves", "one-way")
+    aims = (NamedNode, NamedZone)
+    choosing_targets = ("leader", "minority-master")
     requirements = Requirements(
         capabilities={Capability.NODE_LINK, Capability.PARTITION}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )
@@ -51,14 +54,20 @@ class Partition(Fault):
     checks = (SingleLeader(),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        if target == "worker":
-            return msgspec.structs.replace(node_failures.busiest_worker(context), kind=LINK_VICTIM_KIND)
+        on = context.on
+        kind = "Inbound" if target == "one-way" else "Network"
+        if target == "worker" and not isinstance(on, NamedZone):
+            return msgspec.structs.replace(node_failures.failing_node(context), kind=LINK_VICTIM_KIND)
+        if isinstance(on, NamedNode) and target == "halves":
+            raise NoVictimError(f"the target halves cuts off a zone, not {on}; name a zone, or leave out the target")
+        if isinstance(on, NamedNode | NamedZone):
+            return node_failures.named_with_leaders(context, on, kind)
         node = node_failures.control_plane_node(context, leads_etcd=target != "minority-master")
         if target == "halves":
             return node_failures.nodes_with_leaders(
                 context, _nodes_in_zone_of(context, node.name), node.name, "Network"
             )
-        return msgspec.structs.replace(node, kind="Inbound" if target == "one-way" else "Network")
+        return msgspec.structs.replace(node, kind=kind)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         if victim.kind == LINK_VICTIM_KIND:

@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
+from http import HTTPStatus
 
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.aim import MIRROR_POD_ANNOTATION
 from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.clusters.nodes.shells import pod as node_shell
@@ -16,7 +18,6 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, quote_name, resource_path
 
-MIRROR_POD_ANNOTATION = "kubernetes.io/config.mirror"
 RETRY_INTERVAL_S = 0.5
 # The API server first decrements the budget's allowed disruptions and then deletes the pod. If the client disconnects
 # in between, the disruption stays reserved for two minutes, so this timeout is generous.
@@ -86,6 +87,23 @@ def evict_all(
         f"node {node} is not empty after {timeout_s:.0f} s: {', '.join(blocked) or list_error}; see "
         "`kubectl get pdb -A` for budgets that allow no disruption"
     )
+
+
+def evict_once(rest: Rest, node: str) -> list[Pod]:
+    """Request the eviction of each evictable pod of a node, and return the pods for which it was refused with 429.
+
+    Raises:
+        RestError: The pods could not be listed.
+    """
+    refused = []
+    for pod in evictable(rest, node):
+        try:
+            if not pod.metadata.deletion_timestamp:
+                _evict(rest, pod)
+        except RestError as error:
+            if error.status == HTTPStatus.TOO_MANY_REQUESTS:
+                refused.append(pod)
+    return refused
 
 
 def _evict(rest: Rest, pod: Pod) -> None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 
+from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, replacements
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
@@ -26,7 +27,12 @@ KUBELET_TIMEOUT_S = 10.0
 
 
 def pods_replaced(observation: Observation) -> bool:
-    """Return whether the application's pods on the victim's node have Ready replacements."""
+    """Return whether the application's pods on the victim's node have Ready replacements.
+
+    A named node may run none of them, and must then be NotReady.
+    """
+    if observation.victim.spares_application:
+        return node_failures.all_nodes_became_not_ready(observation)
     return replacements.REPLICAS_RESTORED_EVENT in replacements.event_times(observation)
 
 
@@ -44,6 +50,7 @@ class KubeletStop(Fault):
         "runtime": "that worker's container runtime",
     }
     application_targets = tuple(targets)
+    aims = (NamedNode,)
     requirements = Requirements(
         capabilities={Capability.NODE_SERVICES},
         permissions=(
@@ -56,13 +63,14 @@ class KubeletStop(Fault):
     observers = (Steps(node_failures.failure_steps), Until(pods_replaced))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return a service of the busiest worker. It has no replicas, because running pods need no replacement."""
-        worker = node_failures.busiest_worker(context)
+        """Return a service of the chosen node. It has no replicas, because running pods need no replacement."""
+        worker = node_failures.chosen_node(context)
         return Victim(
             "Service",
             SYSTEMD_UNIT_BY_TARGET[target],
             nodes=worker.nodes,
-            reason=f"of {worker.name}, which {worker.reason}",
+            spares_application=not worker.replicas,
+            reason=f"of {worker.name}, which {worker.reason}" if worker.reason else f"of {worker.name}",
         )
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

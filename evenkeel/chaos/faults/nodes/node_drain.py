@@ -5,30 +5,44 @@ Pods with emptyDir volumes are evicted too, and lose the data in them.
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
+from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, replacements
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
-from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evictable, uncordon
+from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evict_once, evictable, uncordon
 from evenkeel.chaos.faults.observation import Observation, Step
-from evenkeel.chaos.faults.observers import Steps
+from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import Permission, Refusal
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 
 DRAIN_TIMEOUT_S = 180.0
+BLOCKED_TARGET = "blocked"
+POLLER_NAME = "evictable-pods"
+_REFUSED = "evictions that a budget refused"
 
 
 def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal for each budget that allows no eviction now, and for each pod without a controller."""
+    """Return a refusal for each budget that allows no eviction now, and for each pod without a controller.
+
+    A blocked drain needs such a budget instead.
+    """
     pods = evictable(context.rest, victim.node)
+    refusals = app_pods.exhausted_budgets(context, pods)
+    if victim.target == BLOCKED_TARGET:
+        observed = "no PodDisruptionBudget would block its drain"
+        refusals = [] if refusals else [Refusal(f"Node {victim.node}", observed, "see `kubectl get pdb -A`")]
     advice = "an eviction would delete it permanently: move it or delete it by hand"
     unmanaged = [pod for pod in pods if pod.controller is None]
     return [
-        *app_pods.exhausted_budgets(context, pods),
+        *refusals,
         *(Refusal(f"Pod {pod.namespace}/{pod.name}", "belongs to no controller", advice) for pod in unmanaged),
     ]
 
@@ -38,13 +52,33 @@ def eviction_footprints(context: ExperimentContext, victim: Victim) -> list[Foot
     pods = evictable(context.rest, victim.node)
     namespaces = sorted({pod.namespace for pod in pods})
     budgets = [budget for namespace in namespaces for budget in app_pods.binding_budgets(context.rest, namespace)]
+    if victim.target == BLOCKED_TARGET:  # the test may relax or delete the budgets that block it
+        budgets = [budget for budget in budgets if not app_pods.is_exhausted(budget)]
     return [Footprint(uids={pod.metadata.uid for pod in pods}, budgets=budgets)]
 
 
+def retry_evictions(context: ExperimentContext, victim: Victim) -> Evidence:
+    """Request each eviction once, and return the pods that a budget held. An overloaded API server sends 429 too."""
+    held = [pod for pod in evict_once(context.rest, victim.node) if app_pods.exhausted_budgets(context, [pod])]
+    return {_REFUSED: ", ".join(f"{pod.namespace}/{pod.name}" for pod in held)}
+
+
+def blocked_drain_poller(context: ExperimentContext) -> Poller | None:
+    """Return a poller for the number of pods that a blocked drain has yet to evict."""
+    if context.target != BLOCKED_TARGET:
+        return None
+    node = node_failures.chosen_node(context).node
+    return Poller(POLLER_NAME, lambda: {f"evictable/{node}": len(evictable(context.rest, node))}, 0.5)
+
+
 def node_emptied_steps(observation: Observation) -> list[Step]:
-    """Return the optional step in which the last pod of the application leaves the node."""
+    """Return the step in which the last pod leaves the node. Only a blocked drain has not waited for that already."""
+    node = observation.victim.node
+    if observation.victim.target == BLOCKED_TARGET:
+        at = observation.first_time(f"evictable/{node}", lambda count: count == 0)
+        return [Step("acted", at, "node-emptied", f"the last pod left {node}", poller=POLLER_NAME, timed=False)]
     emptied = replacements.event_times(observation).get(replacements.ALL_PODS_DELETED_EVENT)
-    return [Step("acted", emptied, "node-emptied", f"the last pod of the application left {observation.victim.node}")]
+    return [Step("acted", emptied, "node-emptied", f"the last pod of the application left {node}")]
 
 
 class NodeDrain(Fault):
@@ -56,8 +90,13 @@ class NodeDrain(Fault):
 
     id = "F-08"
     title = "drain a worker"
-    targets = node_failures.WORKER_TARGET
+    targets = {
+        **node_failures.WORKER_TARGET,
+        BLOCKED_TARGET: "only in `chaos.fault`: a budget must refuse an eviction, which is retried during the block",
+    }
     application_targets = tuple(targets)
+    aims = (NamedNode,)
+    retried_targets = {BLOCKED_TARGET: retry_evictions}
     requirements = Requirements(
         permissions=(
             Permission("patch", "nodes"),
@@ -73,26 +112,30 @@ class NodeDrain(Fault):
     )
     timing = Timing(healthy_within_s=240)
     # The budgets set the pace of the evictions, so the replacement has no time limit.
-    observers = (Steps(node_failures.untimed_failure_steps), Steps(node_emptied_steps))
+    observers = (Poll(blocked_drain_poller), Steps(node_failures.untimed_failure_steps), Steps(node_emptied_steps))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        return node_failures.busiest_worker(context)
+        return replace(node_failures.chosen_node(context), target=target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """Cordon and drain the node, and return when it is empty."""
+        """Cordon and drain the node, and return when it is empty. A blocked drain leaves that to its retries."""
         cordon(context.rest, victim.node, unschedulable=True)
-        evict_all(context.rest, victim.node, DRAIN_TIMEOUT_S)
+        if victim.target != BLOCKED_TARGET:
+            evict_all(context.rest, victim.node, DRAIN_TIMEOUT_S)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         node = next((node for node in context.nodes() if node.name == victim.node), None)
         cordoned = node is None or node.spec.unschedulable  # an autoscaler may remove it as soon as it is empty
         pods = sorted(pod.name for pod in evictable(context.rest, victim.node))
         return {
-            f"{victim.node} takes new pods": "no" if cordoned else "yes",
+            _cordon_key(victim): "no" if cordoned else "yes",
             f"evictable pods on {victim.node}": ", ".join(pods) or "none",
         }
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        if victim.target == BLOCKED_TARGET:
+            key = _cordon_key(victim)
+            return (before[key], after[key]) == ("yes", "no") and bool(after.get(_REFUSED))
         return all_changed(before, after, to=["no", "none"])
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
@@ -100,3 +143,7 @@ class NodeDrain(Fault):
         if provider_id := next((node.spec.provider_id for node in context.nodes() if node.name == victim.node), ""):
             arguments["provider_id"] = provider_id
         return rollback(uncordon, f"uncordon {victim.node}", context.cluster, arguments)
+
+
+def _cordon_key(victim: Victim) -> str:
+    return f"{victim.node} takes new pods"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, pod_deletion, replacements
 from evenkeel.chaos.faults.disruption import Disruption
@@ -9,7 +10,7 @@ from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
-from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.preflight import Refusal
 
 
@@ -33,13 +34,16 @@ class NodePodsKill(Fault):
     title = "kill all pods of the application on one node"
     targets = {"kill": "without a grace period, on the worker that runs most of them"}
     application_targets = tuple(targets)
+    aims = (NamedNode,)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
     disruption = Disruption(safeguards=(require_unexhausted_budgets,), soak_safe=True)
     observers = (Steps(replacements.replacement_steps),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        worker = node_failures.busiest_worker(context)
+        worker = node_failures.chosen_node(context)
         pods = [pod for pod in app_pods.ready_pods(context) if pod.spec.node_name == worker.name]
+        if not pods:
+            raise NoVictimError(f"{worker.name} runs no Ready pod of {context.app}; name another node or application")
         return Victim.from_pods(*pods, reason=f"{worker.name} {worker.reason}")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
-from evenkeel.chaos.faults.observers import Steps
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
-from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.kube.clusters.cluster import Capability
+
+
+def is_noticed(observation: Observation) -> bool:
+    """Return whether the node is NotReady, if it has no replicas whose replacement would show that."""
+    return observation.victim.replicas > 0 or node_failures.all_nodes_became_not_ready(observation)
 
 
 class NodePowerCut(Fault):
@@ -23,13 +30,16 @@ class NodePowerCut(Fault):
     title = "cut the power of a worker"
     targets = node_failures.WORKER_TARGET
     application_targets = tuple(targets)
+    aims = (NamedNode,)
     requirements = Requirements(capabilities={Capability.NODE_POWER})
     disruption = node_failures.SOAK_SAFE_NODE_DISRUPTION
     timing = Timing(observe_s=(8, 460))
-    observers = (Steps(node_failures.failure_steps),)
+    observers = (Steps(node_failures.failure_steps), Until(is_noticed))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        return node_failures.busiest_worker(context)
+        if isinstance(context.on, NamedNode) and node_failures.is_control_plane(context, context.on.name):
+            raise NoVictimError(f"{context.on.name} is a control-plane node; use the fault master-power-cut")
+        return node_failures.chosen_node(context)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         node_failures.power_off(context, victim)

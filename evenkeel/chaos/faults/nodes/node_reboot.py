@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
@@ -30,13 +31,14 @@ class NodeReboot(Fault):
     title = "reboot a worker"
     targets = node_failures.WORKER_TARGET
     application_targets = tuple(targets)
+    aims = (NamedNode,)
     requirements = Requirements(capabilities={Capability.NODE_POWER})
     disruption = node_failures.SOAK_SAFE_NODE_DISRUPTION
     timing = Timing(observe_s=(8, 460))
     observers = (Steps(node_failures.failure_steps), Until(node_is_back))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        return node_failures.busiest_worker(context)
+        return node_failures.failing_node(context)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         context.cluster.reboot(victim.node)

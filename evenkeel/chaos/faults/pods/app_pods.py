@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from evenkeel.chaos.context.aim import NamedPod
 from evenkeel.chaos.context.application import behind_service
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.preflight import Refusal, budget_violations, read_budgets
 from evenkeel.kube.objects.pod import Pod
@@ -19,30 +20,35 @@ from evenkeel.model.simulation.registry import CUSTOM_WORKLOADS
 def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lambda pod: pod.name) -> list[Pod]:
     """Return the application's Ready pods, by default in order of name. A Service that names it narrows them.
 
+    The pod at which the fault is aimed comes first.
+
     Raises:
-        NoVictimError: No pod is Ready.
+        ClusterError: No pod is Ready, or the named pod is not one of them.
     """
     serving = behind_service(context.rest, context.applications[0], context.app_pods())
     pods = sorted((pod for pod in serving if pod.ready and not context.is_lost_to_others(pod)), key=sort_key)
+    if isinstance(context.on, NamedPod):
+        uid = context.on.read(context.rest).metadata.uid
+        if all(pod.metadata.uid != uid for pod in pods):
+            advice = f"name one of {', '.join(pod.name for pod in pods)}" if pods else "wait until it is"
+            raise NoVictimError(
+                f"{context.on} is not a Ready pod of {context.app}, or another fault has hit it; {advice}"
+            )
+        pods.sort(key=lambda pod: pod.metadata.uid != uid)
     if not pods:
         raise NoVictimError(f"{context.app} has no Ready pod; deploy it or wait for it")
     return pods
 
 
 def require_allowed_disruption(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal for each PodDisruptionBudget that does not allow the loss of the victim, which is one pod."""
-    return require_allowed_disruptions([context], victim)
-
-
-def require_allowed_disruptions(contexts: Sequence[ExperimentContext], victim: Victim) -> list[Refusal]:
-    """Return the same for a victim with pods of several applications, which one budget may select together."""
+    """Return a refusal for each PodDisruptionBudget that does not allow the loss of the victim's pods."""
     lost: list[Pod] = []
-    for context in contexts:
-        pods = context.app_pods()
+    for each in targeted(context):  # one budget may select the pods of several
+        pods = each.app_pods()
         unnoticed = [pod for pod in pods if pod.ready and context.is_lost_to_others(pod)]
         if not includes_all_ready_pods(victim, [pod for pod in pods if pod not in unnoticed]):
             lost += [pod for pod in pods if pod.metadata.uid in victim.uids or pod in unnoticed]
-    return budget_violations(binding_budgets(contexts[0].rest, victim.namespace), lost) if lost else []
+    return budget_violations(binding_budgets(context.rest, victim.namespace), lost) if lost else []
 
 
 def binding_budgets(rest: Rest, namespace: str) -> list[PodDisruptionBudget]:
@@ -83,5 +89,10 @@ def exhausted_budgets(context: ExperimentContext, pods: Sequence[Pod]) -> list[R
         for namespace in sorted({pod.namespace for pod in pods})
         for budget in binding_budgets(context.rest, namespace)
         if any(pod.namespace == namespace and matches(budget.spec.selector, pod.labels) for pod in pods)
-        and not (budget.status and budget.status.disruptions_allowed)
+        and is_exhausted(budget)
     ]
+
+
+def is_exhausted(budget: PodDisruptionBudget) -> bool:
+    """Return whether a PodDisruptionBudget allows no disruption now."""
+    return not (budget.status and budget.status.disruptions_allowed)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context.aim import NamedPod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import restarts
 from evenkeel.chaos.faults.disruption import Disruption
@@ -34,6 +35,7 @@ class ContainerKill(Fault):
     title = "kill a container"
     targets = {"any": "the first container of the application's Ready pod with the fewest restarts"}
     application_targets = tuple(targets)
+    aims = (NamedPod,)
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC},
         permissions=(

@@ -2,18 +2,42 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from msgspec.structs import replace
 
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.aim import NamedPod, NamedWorkloads
+from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults import pod_deletion, replacements
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
-from evenkeel.chaos.faults.observers import FaultObserver, Steps
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.observer import Poller, pod_states
 
 KILL_TARGET = "kill"
+
+
+def other_pods_poller(context: ExperimentContext) -> Poller | None:
+    """Return a poller for the targeted applications after the first, which every experiment polls."""
+    selectors = [(each, each.workload().spec.selector) for each in targeted(context)[1:]]
+    if not selectors:
+        return None
+    return Poller(
+        "other-pods",
+        lambda: {f"pods/{each.app_name}": pod_states(each.app_pods(selector)) for each, selector in selectors},
+    )
+
+
+def replacement_steps(observation: Observation) -> list[Step]:
+    """Return the steps in which each targeted application replaces its pod."""
+    contexts = targeted(observation.context)
+    return [
+        replace(step, subject=each.app_name) if len(contexts) > 1 else step
+        for each in contexts
+        for step in replacements.replacement_steps(replace(observation, context=each))
+    ]
 
 
 class PodKill(Fault):
@@ -30,14 +54,18 @@ class PodKill(Fault):
         pod_deletion.GRACEFUL_DELETE_TARGET: "with its own grace period",
     }
     application_targets = tuple(targets)
+    aims = (NamedPod, NamedWorkloads)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
     disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), soak_safe=True)
-    observers: Sequence[FaultObserver] = (Steps(replacements.replacement_steps),)
+    observers = (Poll(other_pods_poller), Steps(replacement_steps))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        ready = app_pods.ready_pods(context)
+        ready, *others = [app_pods.ready_pods(each) for each in targeted(context)]
         manner = "without grace" if target == KILL_TARGET else "gracefully"
-        return Victim.from_pods(ready[0], reason=f"one of {len(ready)} Ready, {manner}", target=target)
+        share = "each workload" if others else f"{len(ready)} Ready"
+        chosen = [pods[0] for pods in (ready, *others)]
+        victim = Victim.from_pods(*chosen, reason=f"one of {share}, {manner}", target=target)
+        return replace(victim, name=", ".join(victim.names))
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         pod_deletion.delete_pods(context, victim)

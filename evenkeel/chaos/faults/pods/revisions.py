@@ -12,20 +12,28 @@ from typing import Any
 import msgspec
 
 from evenkeel.base.timing.waiting import attempts, run_concurrently
-from evenkeel.chaos.context.application import DEPLOYMENT, Application, api_path
-from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
+from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT, Application, Workload, api_path
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, targeted
 from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.faults.pods import controller_revisions
 from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
-from evenkeel.kube.objects.workload import Deployment, ReplicaSet
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, StatefulSet
 from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path
-from evenkeel.kube.snapshot.views.rollout import RolloutBounds, deployment_bounds, pods_counted_for_surge
+from evenkeel.kube.snapshot.views.rollout import (
+    RolloutBounds,
+    daemonset_bounds,
+    deployment_bounds,
+    pods_counted_for_surge,
+    statefulset_bounds,
+)
 from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
 
-TAG_ANNOTATION = "evenkeel.dev/revision"
+TAG_ANNOTATION = controller_revisions.TAG_ANNOTATION
 POLLER_NAME = "revisions"
+POLL_S = 0.25  # for each workload
 CLOSED_PORT = 1  # with a readiness probe on this port, pods run and never become Ready
 JSON_PATCH = "application/json-patch+json"
 SCALE_DOWN_TIMEOUT_S = 120.0
@@ -37,14 +45,16 @@ Patch = list[dict[str, Any]]
 
 
 class RolloutState(msgspec.Struct, frozen=True, kw_only=True):
-    """A Deployment's non-terminating pods in one poll. The new revision is the test revision."""
+    """A workload's non-terminating pods in one poll. The new revision is the test revision."""
 
-    new_desired: bool  # whether the Deployment's template is that of the new revision
+    new_desired: bool  # whether the workload's template is that of the new revision
     old_pods: int
     old_ready: int
     new_pods: frozenset[str]
     new_ready: int
     total: int  # the pods that count against maxSurge
+    missing: int = 0  # replicas without a pod: a StatefulSet creates one only when its predecessor is gone
+    kept: int = 0  # replicas that a partition keeps on the old revision
 
     @property
     def ready(self) -> int:
@@ -77,13 +87,30 @@ def revision_and_revert_patches(template: Mapping[str, Any], tag: str, *, never_
     return forward, revert
 
 
-def rollout_bounds(deployment: Deployment) -> RolloutBounds:
-    """Return how many pods a rollout of the Deployment may make unavailable and may add.
+def rollout_bounds(workload: Workload) -> RolloutBounds:
+    """Return how many pods a rollout of the workload may make unavailable and may add.
 
     Raises:
         InvalidValueError: maxUnavailable or maxSurge is malformed.
     """
-    return deployment_bounds(deployment, desired_replicas(deployment))
+    replicas = desired_replicas(workload)
+    if isinstance(workload, StatefulSet):
+        return statefulset_bounds(workload, replicas)
+    if isinstance(workload, DaemonSet):
+        return daemonset_bounds(workload, replicas)
+    return deployment_bounds(workload, replicas)
+
+
+def kept_pods(workload: Workload) -> set[str]:
+    """Return the names of the pods that a StatefulSet's partition excludes from a rollout.
+
+    Source: Kubernetes documentation, "StatefulSets", section "Partitioned rolling updates".
+    """
+    if not isinstance(workload, StatefulSet) or workload.spec.update_strategy.rolling_update is None:
+        return set()
+    count = min(workload.spec.update_strategy.rolling_update.partition or 0, desired_replicas(workload))
+    start = workload.spec.ordinals.start if workload.spec.ordinals else 0
+    return {f"{workload.name}-{start + index}" for index in range(count)}
 
 
 def read_template(rest: Rest, app: Application) -> dict[str, Any]:
@@ -133,26 +160,32 @@ def _replica_sets(rest: Rest, namespace: str, timeout_s: float = TIMEOUT_S) -> l
 
 
 def rollout_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the application's `RolloutState`, with the subject `revisions/NAME`."""
+    """Return a poller for the `RolloutState` of each targeted application, with the subject `revisions/NAME`."""
+    contexts = targeted(context)
+    return Poller(
+        POLLER_NAME,
+        lambda: {f"revisions/{each.app_name}": read_state(each) for each in contexts},
+        POLL_S * len(contexts),
+    )
 
-    def poll() -> Mapping[str, Any]:
-        deployment = context.deployment()
-        pods = [pod for pod in context.app_pods(deployment.spec.selector) if not pod.metadata.deletion_timestamp]
-        new = [pod for pod in pods if TAG_ANNOTATION in pod.annotations]
-        # This is read after the pods, because a ReplicaSet is scaled before its pods are created.
-        desired = replicas_by_revision(context.rest, context.app_namespace)
-        return {
-            f"revisions/{context.app_name}": RolloutState(
-                new_desired=TAG_ANNOTATION in (deployment.spec.template.metadata.annotations or {}),
-                old_pods=len(pods) - len(new),
-                old_ready=sum(pod.ready for pod in pods if TAG_ANNOTATION not in pod.annotations),
-                new_pods=frozenset(pod.name for pod in new),
-                new_ready=sum(pod.ready for pod in new),
-                total=pods_counted_for_surge(Counter(_revision(pod.labels) for pod in pods), desired),
-            )
-        }
 
-    return Poller(POLLER_NAME, poll)
+def read_state(context: ExperimentContext) -> RolloutState:
+    """Return the state of the application's rollout. Raises `RestError`."""
+    workload = context.workload()
+    pods = [pod for pod in context.app_pods(workload.spec.selector) if not pod.metadata.deletion_timestamp]
+    new = [pod for pod in pods if TAG_ANNOTATION in pod.annotations]
+    # This is read after the pods, because a ReplicaSet is scaled before its pods are created.
+    desired = replicas_by_revision(context.rest, context.app_namespace) if isinstance(workload, Deployment) else {}
+    return RolloutState(
+        new_desired=TAG_ANNOTATION in (workload.spec.template.metadata.annotations or {}),
+        old_pods=len(pods) - len(new),
+        old_ready=sum(pod.ready for pod in pods if TAG_ANNOTATION not in pod.annotations),
+        new_pods=frozenset(pod.name for pod in new),
+        new_ready=sum(pod.ready for pod in new),
+        total=pods_counted_for_surge(Counter(_revision(pod.labels) for pod in pods), desired),
+        missing=max(0, desired_replicas(workload) - len(pods)),
+        kept=len(kept_pods(workload)),
+    )
 
 
 def rollout_states(observation: Observation) -> list[tuple[float, RolloutState]]:
@@ -198,15 +231,19 @@ def check_no_traffic(observation: Observation) -> Check:
 def restore_deployment(
     cluster: Cluster, namespace: str, deployment: str, tag: str, revert: Patch, kind: str = DEPLOYMENT
 ) -> None:
-    """Revert the pod template, and delete the test ReplicaSet so that `kubectl rollout undo` never returns to it.
+    """Revert the pod template, and delete the test revision so that `kubectl rollout undo` never returns to it.
 
-    A template that someone else has replaced meanwhile is kept. The ReplicaSet is deleted only once it has no pods.
+    A template that someone else has replaced meanwhile is kept. The revision is deleted only once it has no pods.
 
     Raises:
-        RollbackError: The ReplicaSet still has pods after `SCALE_DOWN_TIMEOUT_S`.
+        RollbackError: The revision's pods are not replaced in time.
     """
     rest = Rest.for_cluster(cluster)
-    revert_template(rest, Application(kind, namespace, deployment), revert)
+    app = Application(kind, namespace, deployment)
+    revert_template(rest, app, revert)
+    if kind in CONTROLLER_REVISION_KINDS:
+        controller_revisions.remove(rest, app, tag)
+        return
     remaining: Sequence[ReplicaSet] = ()
     for _ in attempts(SCALE_DOWN_TIMEOUT_S, every_s=0.25):
         remaining = tagged_replica_sets(rest, namespace, tag)

@@ -10,26 +10,30 @@ import secrets
 import time
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
-from typing import Any
+from typing import Any, TypeVar
+
+from msgspec.structs import replace
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import application
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.aim import NamedWorkloads
+from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Poll, Steps
-from evenkeel.chaos.faults.pods import revisions
+from evenkeel.chaos.faults.pods import controller_revisions, revisions
 from evenkeel.chaos.faults.pods.revisions import RolloutState
 from evenkeel.chaos.faults.requirements import Requirements
-from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import ENDPOINTS
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.quantities import InvalidValueError
 
 GOOD_REVISION_TARGET = "good"
@@ -38,6 +42,7 @@ ROLLBACK_TARGET = "rollback"
 FIRST_POD_TIMEOUT_S = 60.0
 ROLLBACK_DELAY_S = 3.0  # stands for the time that an operator needs to notice the bad revision
 
+_Found = TypeVar("_Found", Step, Check)
 _REVISION_KEYS = ("deployment.kubernetes.io/revision", "rollout.argoproj.io/revision")
 _COMPLETION_TEXTS = {
     GOOD_REVISION_TARGET: "every replica is of the new revision and Ready",
@@ -47,33 +52,69 @@ _COMPLETION_TEXTS = {
 
 
 def require_working_strategy(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal if the Deployment is paused, or if its strategy would never let a rollout finish."""
-    deployment = context.deployment()
-    if deployment.spec.paused:
+    """Return a refusal for each targeted workload that is paused, or whose rollout would never begin or finish."""
+    return [refusal for each in targeted(context) for refusal in _strategy_refusals(each)]
+
+
+def _strategy_refusals(context: ExperimentContext) -> list[Refusal]:
+    workload = context.workload()
+    if isinstance(workload, Deployment) and workload.spec.paused:
         return [Refusal(context.app, "is paused", "nothing would be rolled out: `kubectl rollout resume` it first")]
     if obstacle := application.rollout_obstacle(context.rest, context.applications[0]):
         return [Refusal(context.app, obstacle, "test the rollout of a copy that is promoted without that")]
     try:
-        bounds = revisions.rollout_bounds(deployment)
+        bounds = revisions.rollout_bounds(workload)
     except InvalidValueError as error:
         return [Refusal(context.app, str(error), "correct its update strategy")]
     if bounds.problem and bounds.unavailable < bounds.replicas:  # stopping all pods is a matter of consent
         return [Refusal(context.app, bounds.problem, "correct its update strategy: the rollout would never end")]
+    if not bounds.unavailable and not bounds.surge:
+        advice = "test an update through its operator, with `chaos.patched`"
+        return [Refusal(context.app, "replaces no pod when its template changes", advice)]
     return []
 
 
 def rollout_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
-    """Return one footprint with the application's pods, of which maxUnavailable are down at a time.
+    """Return a footprint for each targeted workload: its pods, of which maxUnavailable are down at a time.
 
     Raises:
-        ClusterError: The Deployment's strategy is malformed.
+        ClusterError: A workload's strategy is malformed.
     """
+    footprints = [_footprint(each) for each in targeted(context)]
+    if len(footprints) == 1:
+        return footprints
+    # A Service that selects several of the workloads may lose the pods of all of them at once.
+    stopped = {uid for each in footprints if each.max_pods >= len(each.uids) for uid in each.uids}
+    return [*footprints, Footprint(uids=stopped, namespace=victim.namespace)]
+
+
+def _footprint(context: ExperimentContext) -> Footprint:
+    workload = context.workload()
     try:
-        unavailable = revisions.rollout_bounds(context.deployment()).unavailable
+        unavailable = revisions.rollout_bounds(workload).unavailable
     except InvalidValueError as error:
         raise ClusterError(f"{context.app}: {error}") from error
-    uids = {pod.metadata.uid for pod in context.app_pods()}
-    return [Footprint(uids=uids, namespace=victim.namespace, max_pods=unavailable)]
+    kept = revisions.kept_pods(workload)
+    uids = {pod.metadata.uid for pod in context.app_pods() if pod.name not in kept}
+    return Footprint(uids=uids, namespace=context.app_namespace, max_pods=unavailable)
+
+
+def _parts(context: ExperimentContext, victim: Victim) -> list[tuple[ExperimentContext, Victim]]:
+    """Return the context and the victim of each rollout. A tag identifies the revision of one workload."""
+    if not victim.members:
+        return [(context, victim)]
+    return [
+        (each, replace(victim, name=each.app_name, members=(), tag=f"{victim.tag}-{index}"))
+        for index, each in enumerate(targeted(context))
+    ]
+
+
+def _for_each_workload(find: Callable[[Observation], list[_Found]]) -> Callable[[Observation], list[_Found]]:
+    return lambda observation: [
+        replace(found, subject=part.name) if observation.victim.members else found
+        for each, part in _parts(observation.context, observation.victim)
+        for found in find(replace(observation, context=each, victim=part))
+    ]
 
 
 def rollout_steps(observation: Observation) -> list[Step]:
@@ -101,7 +142,7 @@ def rollout_steps(observation: Observation) -> list[Step]:
 def check_rollout(observation: Observation) -> list[Check]:
     """Check that the rollout stayed within its strategy, and that a bad revision stalled and got no traffic."""
     states = revisions.rollout_states(observation)
-    bounds = revisions.rollout_bounds(observation.context.deployment())
+    bounds = revisions.rollout_bounds(observation.context.workload())
     results = [revisions.check_within_bounds(states, bounds)]
     if observation.victim.target != GOOD_REVISION_TARGET:
         results += [revisions.check_rollout_stalls(states, bounds), revisions.check_no_traffic(observation)]
@@ -123,6 +164,7 @@ class RollingUpdate(Fault):
         ROLLBACK_TARGET: "a revision that is never Ready, rolled back soon after",
     }
     application_targets = tuple(targets)
+    aims = (NamedWorkloads,)
     requirements = Requirements(
         permissions=(
             Permission("patch", "deployments", "apps", APP_NAMESPACE),
@@ -131,46 +173,73 @@ class RollingUpdate(Fault):
     )
     disruption = Disruption(safeguards=(require_working_strategy,), footprints=rollout_footprints, soak_safe=True)
     timing = Timing(observe_s=(10, 120), healthy_within_s=240, verify_timeout_s=60.0)
-    observers = (Poll(revisions.rollout_poller), Steps(rollout_steps))
-    checks = (During(check_rollout, pollers=(revisions.POLLER_NAME, ENDPOINTS)),)
+    observers = (Poll(revisions.rollout_poller), Steps(_for_each_workload(rollout_steps)))
+    checks = (During(_for_each_workload(check_rollout), pollers=(revisions.POLLER_NAME, ENDPOINTS)),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        deployment = context.deployment()
-        revision = next((deployment.annotations[key] for key in _REVISION_KEYS if key in deployment.annotations), "?")
+        apps = [each.applications[0] for each in targeted(context)]
+        for app in apps:
+            if app.kind not in application.TEMPLATE_KINDS:
+                kinds = ", ".join(application.TEMPLATE_KINDS)
+                raise NoVictimError(f"{app} has no pod template to change; name one of these with --app: {kinds}")
+        names = tuple(app.name for app in apps)
+        annotations = context.workload().annotations if len(apps) == 1 else {}
+        after = next((f", after revision {annotations[key]}" for key in _REVISION_KEYS if key in annotations), "")
         return Victim(
-            context.applications[0].kind,
-            deployment.name,
+            apps[0].kind,
+            ", ".join(names),
             context.app_namespace,
-            reason=f"{self.targets[target]}, after revision {revision}",
+            members=() if context.on is None else names,
+            reason=f"{self.targets[target]}{after}",
             target=target,
             tag=f"{target}-{secrets.token_hex(4)}",
         )
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        forward, revert = patches(context, victim)
-        revisions.apply_patch(context.rest, context.applications[0], forward)
-        if victim.target == ROLLBACK_TARGET:
-            _wait_for_first_pod(context)
-            time.sleep(ROLLBACK_DELAY_S)
-            revisions.revert_template(context.rest, context.applications[0], revert)
+        for part in _parts(context, victim):
+            _roll_out(*part)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Return the state of the ReplicaSet whose template has this run's tag."""
-        replica_sets = revisions.tagged_replica_sets(context.rest, victim.namespace, victim.tag)
-        summaries = [f"{r.name}, {r.status.replicas} pod(s), {r.status.ready_replicas} Ready" for r in replica_sets]
-        return {"ReplicaSet of the new revision": "; ".join(summaries) or "none"}
+        return {
+            f"{key} of {part.name}" if victim.members else key: value
+            for each, part in _parts(context, victim)
+            for key, value in _revision_evidence(each, part).items()
+        }
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         text = f"roll {victim.namespace}/{victim.name} back to the template it had"
-        arguments = {"namespace": victim.namespace, **restore_arguments(context, victim)}
-        return rollback(revisions.restore_deployment, text, context.cluster, arguments)
+        workloads = [restore_arguments(*part) for part in _parts(context, victim)]
+        arguments = {"namespace": victim.namespace, "deployments": workloads}
+        return rollback(revisions.restore_deployments, text, context.cluster, arguments)
+
+
+def _roll_out(context: ExperimentContext, victim: Victim) -> None:
+    app = context.applications[0]
+    forward, revert = patches(context, victim)
+    revisions.apply_patch(context.rest, app, forward)
+    if victim.target == ROLLBACK_TARGET:
+        _wait_for_first_pod(context)
+        time.sleep(ROLLBACK_DELAY_S)
+        revisions.revert_template(context.rest, app, revert)
+        if app.kind == application.STATEFUL_SET:
+            controller_revisions.replace_pods(context.rest, app, victim.tag)
+
+
+def _revision_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
+    """Return the state of the revision with this run's tag. A ControllerRevision also appears if no pod is replaced."""
+    if context.applications[0].kind in application.CONTROLLER_REVISION_KINDS:
+        names = [each.name for each in controller_revisions.tagged(context.rest, victim.namespace, victim.tag)]
+        uids = sorted(pod.metadata.uid for pod in context.app_pods() if not pod.metadata.deletion_timestamp)
+        return {"new ControllerRevision": ", ".join(names) or "none", "UIDs of the pods": ", ".join(uids)}
+    replica_sets = revisions.tagged_replica_sets(context.rest, victim.namespace, victim.tag)
+    summaries = [f"{r.name}, {r.status.replicas} pod(s), {r.status.ready_replicas} Ready" for r in replica_sets]
+    return {"ReplicaSet of the new revision": "; ".join(summaries) or "none"}
 
 
 def restore_arguments(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
     """Return the arguments of `restore_deployment` for the victim, except for its namespace."""
-    app = context.applications[0]
-    arguments = {"deployment": victim.name, "tag": victim.tag, "revert": patches(context, victim)[1]}
-    return arguments | {"kind": app.kind} if app.is_custom else arguments
+    kind = context.applications[0].kind
+    return {"kind": kind, "deployment": victim.name, "tag": victim.tag, "revert": patches(context, victim)[1]}
 
 
 def patches(context: ExperimentContext, victim: Victim) -> tuple[revisions.Patch, revisions.Patch]:
@@ -192,10 +261,13 @@ def _completion_times(target: str, states: Sequence[tuple[float, RolloutState]])
             return None, None
     is_final: Mapping[str, Callable[[RolloutState], bool]] = {
         GOOD_REVISION_TARGET: lambda state: (
-            state.new_desired and 0 < len(state.new_pods) == state.new_ready and not state.old_pods
+            state.new_desired
+            and 0 < len(state.new_pods) == state.new_ready
+            and state.old_pods <= state.kept
+            and not state.missing
         ),
         BAD_REVISION_TARGET: lambda state: bool(state.new_pods),
-        ROLLBACK_TARGET: lambda state: not state.new_pods and state.old_ready == state.old_pods,
+        ROLLBACK_TARGET: lambda state: not state.new_pods and state.old_ready == state.old_pods and not state.missing,
     }
     relevant = [(at, state) for at, state in states if reverted is None or at >= reverted]
     return reverted, next((at for at, state in relevant if is_final[target](state)), None)
@@ -206,6 +278,5 @@ def _wait_for_first_pod(context: ExperimentContext) -> None:
         if any(revisions.TAG_ANNOTATION in pod.annotations for pod in context.app_pods()):
             return
     raise ClusterError(
-        f"{context.app}: no pod of the new revision within {FIRST_POD_TIMEOUT_S:.0f} s; check the events "
-        "of its ReplicaSet"
+        f"{context.app}: no pod of the new revision within {FIRST_POD_TIMEOUT_S:.0f} s; check its events"
     )

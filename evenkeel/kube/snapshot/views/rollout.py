@@ -8,7 +8,7 @@ from typing import Any
 from msgspec import Struct
 
 from evenkeel.kube.objects.policy import PodDisruptionBudget
-from evenkeel.kube.objects.workload import Deployment, RollingUpdate, StatefulSet
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, RollingUpdate, StatefulSet
 from evenkeel.kube.quantities import InvalidValueError, resolve_int_or_percent
 from evenkeel.kube.snapshot.views.budgets import desired_healthy
 from evenkeel.kube.snapshot.views.workloads import Workload
@@ -49,7 +49,7 @@ def rollout_bounds(workload: Workload, replicas: int | None = None) -> RolloutBo
     if isinstance(workload.object, Deployment):
         return deployment_bounds(workload.object, count)
     if isinstance(workload.object, StatefulSet):
-        return _statefulset_bounds(workload.object, count)
+        return statefulset_bounds(workload.object, count)
     return None
 
 
@@ -147,7 +147,7 @@ def deployment_bounds(deployment: Deployment, replicas: int) -> RolloutBounds:
     )
 
 
-def _statefulset_bounds(stateful_set: StatefulSet, replicas: int) -> RolloutBounds:
+def statefulset_bounds(stateful_set: StatefulSet, replicas: int) -> RolloutBounds:
     """Return the bounds of an update of a StatefulSet, which by default replaces one pod at a time.
 
     Source: Kubernetes documentation, "StatefulSets".
@@ -173,6 +173,21 @@ def _statefulset_bounds(stateful_set: StatefulSet, replicas: int) -> RolloutBoun
     stops_all = f"maxUnavailable {allowed} is {unavailable} of {replicas} pods: none is left to serve"
     problem = stops_all if replicas > 1 and unavailable >= replicas else ""
     return RolloutBounds(replicas, unavailable, 0, problem, f"{path}.maxUnavailable", rolling_update.max_unavailable)
+
+
+def daemonset_bounds(daemon_set: DaemonSet, replicas: int) -> RolloutBounds:
+    """Return the bounds of an update of a DaemonSet on `replicas` nodes. Both percentages are rounded up.
+
+    Source: Kubernetes API reference, "RollingUpdateDaemonSet".
+    """
+    strategy = daemon_set.spec.update_strategy
+    if strategy.type != "RollingUpdate":
+        return RolloutBounds(replicas, 0, 0, f"update strategy {strategy.type} replaces no pod by itself")
+    path = "spec.updateStrategy.rollingUpdate"
+    rolling_update = strategy.rolling_update or RollingUpdate()
+    surge = _resolve_bound(rolling_update.max_surge or 0, replicas, f"{path}.maxSurge", up=True)
+    unavailable = _resolve_bound(rolling_update.max_unavailable or 0, replicas, f"{path}.maxUnavailable", up=True)
+    return RolloutBounds(replicas, min(replicas, unavailable if surge else max(1, unavailable)), surge)
 
 
 def _resolve_bound(value: int | str, total: int, path: str, *, up: bool) -> int:

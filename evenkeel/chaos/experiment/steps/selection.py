@@ -1,0 +1,77 @@
+"""Lets a fault select its victim, and makes sure that it is the object at which the fault was aimed."""
+
+from __future__ import annotations
+
+from evenkeel.chaos.context.aim import Aim, NamedNode, NamedPod, NamedWorkloads, NamedZone
+from evenkeel.chaos.context.application import TEMPLATE_KINDS
+from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
+from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE
+
+
+def check_aim(experiment: Experiment, fault: Fault, on: Aim | None) -> None:
+    """Raise `ValueError` if the fault can't be aimed at that kind of object."""
+    if on is not None and type(on) not in fault.aims:
+        forms = " or ".join(kind.syntax for kind in fault.aims if kind.syntax)
+        advice = f"give `on` as {forms}" if forms else "it chooses its own victim, so leave out `on`"
+        raise ValueError(f"{experiment.name} can't be aimed at {on}: {advice}")
+
+
+def needs_application(fault: Fault, target: str, on: Aim | None) -> bool:
+    """Return whether the fault needs an application even if nothing probes it."""
+    namespaces = {permission.namespace for permission in fault.requirements.permissions}
+    if APP_NAMESPACE in namespaces or not catalogue.is_built_in(fault):
+        return True
+    if on is not None:
+        return not isinstance(on, NamedNode | NamedZone)
+    return target in fault.application_targets or target not in fault.control_plane_targets
+
+
+def select(context: ExperimentContext, fault: Fault) -> Victim:
+    """Return the victim for the context's target. This only reads.
+
+    Raises:
+        ClusterError: There is no victim, or it is not the object that `context.on` names.
+    """
+    if isinstance(context.on, NamedNode | NamedZone):
+        _require_available(context, context.on)
+    victim = fault.select(context, context.target)
+    if context.on is not None and not _is_named(context, context.on, victim):
+        raise NoVictimError(
+            f"{fault.id} with the target {context.target} would hit {victim} instead of {context.on}; "
+            "choose another target, or leave out `on`"
+        )
+    return victim
+
+
+def is_hit(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether the victim is the context's application, one of its Ready pods, or a node that runs one."""
+    app = context.applications[0]
+    if victim.kind in TEMPLATE_KINDS:
+        kinds = {each.kind for each in context.on.applications} if isinstance(context.on, NamedWorkloads) else ()
+        return app.kind in (victim.kind, *kinds) and app.namespace == victim.namespace and app.name in victim.names
+    return any(
+        pod.metadata.uid in victim.uids if victim.uids else pod.spec.node_name in victim.nodes
+        for pod in context.app_pods()
+        if pod.ready
+    )
+
+
+def _require_available(context: ExperimentContext, on: NamedNode | NamedZone) -> None:
+    nodes = set(on.nodes(context.cluster))
+    if not context.cluster.confined_to and nodes.isdisjoint(node.name for node in context.nodes()):
+        raise NoVictimError(f"{on} does not exist; see `kubectl get nodes -L topology.kubernetes.io/zone`")
+    others = context.other_faults.footprints if context.other_faults else ()
+    if any(nodes.intersection(footprint.nodes) for footprint in others):
+        raise NoVictimError(f"{on} is hit by another block, whose fault this one's rollback could end; name another")
+
+
+def _is_named(context: ExperimentContext, on: Aim, victim: Victim) -> bool:
+    if isinstance(on, NamedPod):
+        return (victim.kind, victim.namespace, victim.names) == ("Pod", on.namespace, (on.name,))
+    if isinstance(on, NamedWorkloads):
+        return all(each.app_namespace == victim.namespace and is_hit(each, victim) for each in targeted(context))
+    return sorted(victim.nodes) == on.nodes(context.cluster)

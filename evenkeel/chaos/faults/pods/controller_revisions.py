@@ -1,0 +1,70 @@
+"""Finds and removes the test revision of a StatefulSet or DaemonSet, whose history is in ControllerRevisions."""
+
+from __future__ import annotations
+
+import math
+import time
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.application import STATEFUL_SET, Application, exists, workload
+from evenkeel.chaos.safety.rollback import RollbackError
+from evenkeel.kube.objects.base import Model, Object, default_instance
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.workload import LongRunningSpec
+from evenkeel.kube.rest import Rest, resource_path
+
+TAG_ANNOTATION = "evenkeel.dev/revision"
+POD_TIMEOUT_S = 300.0  # for the replacement of each pod
+_COLLECTION = "apps/v1/controllerrevisions"
+
+
+class _Data(Model):
+    spec: LongRunningSpec = default_instance(LongRunningSpec)
+
+
+class _ControllerRevision(Object):
+    data: _Data = default_instance(_Data)
+
+
+def tagged(rest: Rest, namespace: str, tag: str) -> list[Object]:
+    """Return the ControllerRevisions of the test revision with this tag. Raises `RestError`."""
+    listed = rest.items(resource_path(_COLLECTION, namespace), _ControllerRevision)
+    return [each for each in listed if (each.data.spec.template.metadata.annotations or {}).get(TAG_ANNOTATION) == tag]
+
+
+def remove(rest: Rest, app: Application, tag: str) -> None:
+    """Delete a reverted test revision once it has no pods. Raises `RollbackError` or `RestError`."""
+    replace_pods(rest, app, tag)
+    for revision in tagged(rest, app.namespace, tag):
+        rest.delete_by_uid(resource_path(_COLLECTION, app.namespace, revision.name), revision.metadata.uid)
+
+
+def replace_pods(rest: Rest, app: Application, tag: str) -> None:
+    """Wait until a reverted test revision has no pods. A StatefulSet waits for an unready one, so that is deleted.
+
+    Raises:
+        RollbackError: No pod was replaced for `POD_TIMEOUT_S`.
+
+    Source: Kubernetes documentation, "StatefulSets", section "Forced rollback".
+    """
+    fewest = math.inf
+    progressed = time.monotonic()
+    for _ in attempts(math.inf, every_s=0.5):
+        if not exists(rest, app):
+            return
+        current = workload(rest, app)
+        # Until the controller has seen the reverted template, it may create further pods of the test revision.
+        if current.status.observed_generation >= current.metadata.generation:
+            listed = rest.items(resource_path("pods", app.namespace), Pod)
+            pods = [pod for pod in listed if pod.annotations.get(TAG_ANNOTATION) == tag]
+            if not pods:
+                return
+            if len(pods) < fewest:
+                fewest, progressed = len(pods), time.monotonic()
+            for pod in pods:
+                if app.kind == STATEFUL_SET and not pod.ready and not pod.metadata.deletion_timestamp:
+                    rest.delete_by_uid(resource_path("pods", pod.namespace, pod.name), pod.metadata.uid)
+        if time.monotonic() - progressed > POD_TIMEOUT_S:
+            raise RollbackError(
+                f"{app} has replaced no pod of the test revision in {POD_TIMEOUT_S:.0f} s: see its events"
+            )
