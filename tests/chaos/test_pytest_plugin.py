@@ -1,0 +1,260 @@
+"""`chaos` and `under_fault` in a project of its own, against the fake API server."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from evenkeel.cli.custom_suites import imported_afresh
+from evenkeel.kube import kubeconfig
+from evenkeel.kube.clusters.kind import kind
+from tests.chaos.fake_api import PODS, FakeApi
+
+pytestmark = pytest.mark.integration(waits=True)
+
+ALLOW = "--allow-disruption --context=fake"
+HEADER = """
+import os, shutil, time, unittest, pytest
+from shared_with_project import api, seen
+
+def ping():
+    if time.monotonic() < api.app_recovers_at:
+        raise ConnectionError("refused by postgres://app:" + "hunter2@db")
+"""
+
+
+@dataclass(eq=False)
+class Session:
+    """A pytest plugin that keeps each test's outcome and failure."""
+
+    outcomes: dict[str, str] = field(default_factory=dict)
+    failures: dict[str, str] = field(default_factory=dict)
+    seen: list[object] = field(default_factory=list)  # for the project's tests to fill
+    output: str = ""
+
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        name = report.nodeid.rpartition("::test_")[2]
+        if report.when == "call" or not report.passed:
+            self.outcomes[name], self.failures[name] = report.outcome, report.longreprtext
+
+
+Run = Callable[..., Session]
+
+
+@pytest.fixture
+def run(
+    api: FakeApi, state: Path, quick: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> Run:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("KUBECONFIG", str(api.kubeconfig(tmp_path)))
+    monkeypatch.setattr("kubernetes.client.Configuration._default", None)
+    Path("conftest.py").write_text('pytest_plugins = ["evenkeel.testing"]\n')
+
+    def run_pytest(tests: str, arguments: str = ALLOW) -> Session:
+        session = Session()
+        monkeypatch.setitem(sys.modules, "shared_with_project", SimpleNamespace(api=api, seen=session.seen))
+        Path("test_it.py").write_text(HEADER + tests)
+        isolated = ["--disable-plugin-autoload", "--import-mode=importlib", "--strict-markers", "-pevenkeel.plugin"]
+        with imported_afresh([str(tmp_path)]):
+            pytest.main([*isolated, "--profile=lab", *arguments.split()], [session])
+        session.output = "".join(capfd.readouterr())
+        Path("output.txt").write_text(session.output)
+        return session
+
+    return run_pytest
+
+
+def experiments() -> Any:
+    return json.loads(Path("out/run.json").read_text())["experiments"]
+
+
+def test_a_failure_after_the_block_explains_itself_in_every_report(run: Run, api: FakeApi) -> None:
+    events = [{"involvedObject": {}, "reason": "LongAgo", "lastTimestamp": "2020-01-01T00:00:00Z"}]
+    api.objects["/api/v1/namespaces/reference/events"] = {"items": events}
+    killing = {"involvedObject": {"kind": "Pod", "name": "web-0"}, "reason": "Killing", "message": "token=hunter2"}
+    api.before_request[f"DELETE {PODS}/web-0"] = lambda: events.append(killing | {"eventTime": datetime.now(UTC).isoformat()})
+    api.objects[f"{PODS}/web-1"]["spec"]["containers"] = [{"name": "web"}]
+    api.kubelet = SimpleNamespace(log=lambda *_: (200, "<started>\n" * 400 + "password: hunter2\nlast words"))
+    api.app_outage_s = 1.0
+    tests = """
+def test_it(chaos):
+    with chaos.client(ping) as calls, chaos.fault("pod-kill", on="pod/web-0"):
+        pass
+    assert calls.max_outage_s < 0.5
+"""
+    session = run(tests, f"{ALLOW} --run-dir=out --pod-logs -pallure_pytest --alluredir=allure")
+    assertion, timeline = session.failures["it"].split(" Timeline ")
+    assert ">       assert calls.max_outage_s < 0.5" in assertion
+    assert {line.split()[2] for line in timeline.splitlines()[1:]} == {"fault", "pod", "client"}
+    assert "pod-kill is in place" in session.output.partition("FAILURES")[0]
+    [block] = experiments()
+    assert (block["verdict"], [target["name"] for target in block["targets"]]) == ("fail", ["ping"])
+    html = Path("out/report.html").read_text()
+    allure = "".join(file.read_text() for file in Path("allure").iterdir())
+    for text in (html, allure, session.output):
+        assert {word for word in ("Killing", "last words", "LongAgo", "hunter2") if word in text} == {"Killing", "last words"}
+    assert "<started>" not in html
+    [result] = Path("allure").glob("*-result.json")
+    assert [step["status"] for step in json.loads(result.read_text())["steps"]] == ["failed"]
+
+
+def test_a_block_passes_only_if_it_was_measured_and_every_test_that_relies_on_it_passes(run: Run, api: FakeApi) -> None:
+    tests = """
+@pytest.fixture(scope="module")
+def killed(chaos):
+    with chaos.client(ping), chaos.fault("pod-kill"):
+        pass
+
+def test_first(killed): ...
+
+def test_unmeasured(chaos):
+    with chaos.fault("pod-kill"):
+        pass
+
+def test_measured(chaos):
+    with chaos.client(ping), chaos.fault("pod-kill"):
+        pass
+
+def test_second(killed):
+    assert False
+
+@pytest.fixture(scope="session")
+def drained(chaos):
+    with chaos.client(ping), chaos.fault("node-drain"):
+        yield
+
+def test_within(drained):
+    assert not api.cordoned()
+
+def test_last(drained):
+    assert api.cordoned()
+"""
+    session = run(tests, f"{ALLOW} --run-dir=out")
+    assert [name for name, outcome in session.outcomes.items() if outcome != "passed"] == ["second", "within"]
+    assert [block["verdict"] for block in experiments()] == ["fail", "unknown", "pass", "fail"]
+    assert "node-drain begins" in session.failures["within"]
+    assert api.cordoned() == []
+
+
+def test_mistakes_fail_without_a_fault_and_without_frames_of_ours(run: Run, api: FakeApi) -> None:
+    tests = """
+def test_fault(chaos): chaos.fault("pod-kill")
+def test_client(chaos): chaos.client(ping)
+def test_innocent(chaos): ...
+def test_misspelt(chaos):
+    with chaos.fault("pod-kil"): ...
+def test_broken_client(chaos):
+    with chaos.client(ping) as calls:
+        calls.request("nothing").failed
+
+@pytest.mark.under_fault("pod-kill")
+def test_before(): assert False
+@pytest.mark.under_fault("pod-kil")
+def test_name(): ...
+@pytest.mark.under_fault("pod-kill", max_outage=1)
+def test_argument(): ...
+@pytest.mark.under_fault("zone-outage")
+def test_unsupported(): ...
+@pytest.mark.under_fault("pod-kill")
+async def test_no_loop(): ...
+@pytest.mark.under_fault("pod-kill")
+def test_subtests(subtests): ...
+@pytest.mark.under_fault("pod-kill")
+class TestCase(unittest.TestCase):
+    def test_unittest(self): ...
+"""
+    session = run(tests)
+    assert session.outcomes.pop("innocent") == "passed"
+    assert (list(session.outcomes.values()), api.changed) == (["failed"] * 11, [])
+    assert [name for name, text in session.failures.items() if "contextlib.py" in text or "evenkeel/" in text] == []
+
+
+def test_a_marked_test_may_fail_only_for_as_long_as_its_marker_says(run: Run, api: FakeApi) -> None:
+    api.app_outage_s = 1.0
+    tests = """
+@pytest.mark.asyncio
+@pytest.mark.parametrize(
+    "limit", [pytest.param(s, marks=pytest.mark.under_fault("pod-kill", max_outage_s=s)) for s in (0, 60)]
+)
+async def test_ping(limit):
+    ping()
+
+@pytest.mark.under_fault("node-drain", max_outage_s=3)
+class TestClass:
+    def test_never_recovers(self):
+        seen.append(bool(api.cordoned()))
+        if any(seen):
+            pytest.skip("unreachable")
+"""
+    session = run(tests, f"{ALLOW} --run-dir=out -pasyncio")
+    assert session.outcomes == {"ping[0]": "failed", "ping[60]": "passed", "never_recovers": "failed"}
+    assert ">           raise ConnectionError" in session.failures["ping[0]"]
+    assert (session.seen[0], any(session.seen), session.seen[-1]) == (False, True, False)
+    assert [block["verdict"] for block in experiments()] == ["fail", "pass", "fail"]
+    assert all(block["targets"][0]["failed"] for block in experiments())
+
+
+def test_ctrl_c_in_a_marked_test_rolls_back_and_ends_the_run(run: Run, api: FakeApi) -> None:
+    tests = """
+@pytest.mark.under_fault("node-drain", max_outage_s=60)
+def test_it():
+    if api.cordoned():
+        seen.append("interrupted")
+        raise KeyboardInterrupt
+def test_next(): ...
+"""
+    session = run(tests)
+    assert (session.seen, session.outcomes, api.cordoned()) == (["interrupted"], {}, [])
+
+
+def test_without_permission_a_marked_test_runs_once_and_the_summary_says_so(run: Run, api: FakeApi) -> None:
+    session = run('pytestmark = pytest.mark.under_fault("pod-kill")\ndef test_it(): seen.append(1)', "-q")
+    assert (session.outcomes, session.seen, api.requests) == ({"it": "passed"}, [1], set())
+    assert "No fault was injected for 1 test " in session.output
+
+
+@pytest.mark.parametrize(
+    ("create", "outcome"),
+    [
+        ("shutil.copy('kubeconfig', 'new')", "passed"),
+        ("shutil.copy('kubeconfig', 'new'); os.environ['KUBECONFIG'] = 'other'", "failed"),
+        ("pass", "failed"),
+    ],
+    ids=["created", "ambiguous", "missing"],
+)
+def test_a_fixture_may_create_the_cluster_that_the_options_name(run: Run, tmp_path: Path, create: str, outcome: str) -> None:
+    Path("other").write_text(json.dumps(kubeconfig.document("fake", {"server": "http://127.0.0.1:1"}, {})))
+    tests = f"""
+@pytest.fixture(scope="session", autouse=True)
+def cluster(): {create}
+def test_it(chaos): seen.extend([chaos.kubeconfig, chaos.context])
+"""
+    session = run(tests, f"{ALLOW} --kubeconfig=new --run-dir=out")
+    assert session.outcomes == {"it": outcome}
+    assert session.seen == ([tmp_path / "new", "fake"] if outcome == "passed" else [])
+
+
+@pytest.mark.parametrize(("selected", "expected"), [("fault", ["create", "delete"]), ("unit", [])])
+def test_a_kind_cluster_is_created_and_deleted_only_for_tests_that_need_it(
+    run: Run, api: FakeApi, monkeypatch: pytest.MonkeyPatch, selected: str, expected: list[str]
+) -> None:
+    commands = []
+
+    def create(_: object) -> None:
+        commands.append("create")
+        Path("kubeconfig").write_text(json.dumps(kubeconfig.document("kind-evenkeel", {"server": api.url}, {})))
+
+    monkeypatch.setattr(kind, "_create_cluster", create)
+    monkeypatch.setattr(kind, "_kind", lambda command, *_: commands.append(command))
+    monkeypatch.setattr(kind.engine, "installed", list)
+    tests = "def test_unit(): ...\ndef test_fault(chaos): assert chaos.context == 'kind-evenkeel'"
+    session = run(tests, f"--allow-disruption --cluster=kind -k test_{selected}")
+    assert (session.outcomes, commands) == ({selected: "passed"}, expected)
