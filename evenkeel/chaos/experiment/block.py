@@ -99,8 +99,7 @@ class Block:
             if sessions := [other.session for other in self._other_runs() if other.session is not None]:
                 run.session = sessions[0]
                 self._earlier_entries = frozenset(entry.id for entry in run.session.journal.entries())
-            preparation.start_watchdog(run)
-            preparation.start_observer(run)
+            self._start_watching()
             self._prepare()
 
     def recheck(self) -> None:
@@ -147,6 +146,10 @@ class Block:
 
     def _check(self) -> None:
         preparation.check(self.run)
+
+    def _start_watching(self) -> None:
+        preparation.start_watchdog(self.run)
+        preparation.start_observer(self.run)
 
     def _prepare(self) -> None:
         injection.prepare(self.run)

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Iterator
-from contextlib import contextmanager
 
 from msgspec.structs import replace
 
@@ -14,14 +12,12 @@ from evenkeel.chaos.checks.audits import Audits
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measured_block import MeasuredBlock
-from evenkeel.chaos.experiment.steps import injection, preparation, recovery, stop_conditions
+from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
-from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.snapshot.snapshot import Unreadable
 
@@ -59,42 +55,6 @@ def _choose_attempt(first: Conclusion, second: Conclusion) -> Conclusion:
     if repeated.injected is None or (repeated.verdict == PASS and repeated.blast_radius != starved.blast_radius):
         return first.with_note(Check(name="retry", verdict=UNKNOWN, message=repeated.reason, affects_verdict=False))
     return second.with_note(Check(name="first-attempt", verdict=UNKNOWN, message=starved.reason, affects_verdict=False))
-
-
-@contextmanager
-def injected(
-    experiment: Experiment, settings: Settings, fault: Fault, session: SafetySession
-) -> Iterator[ExperimentRun]:
-    """Keep a verified fault in place during the block, for a caller that holds the Lease and measures by itself.
-
-    The fault takes the steps of `run`, except those that probe and evaluate.
-
-    Raises:
-        NotStartedError: A preflight check failed, or there are stop conditions.
-        RefusedError: The victim must not be hit.
-        GuardError: The watchdog is gone, or has intervened.
-        ClusterError: There is no victim, or the injection or its verification failed.
-        RollbackError: The rollback failed.
-    """
-    experiment_run = preparation.open_run(experiment, settings, fault)
-    if stop_conditions.any_given(settings, experiment_run.profile):
-        raise preparation.NotStartedError(
-            "stop conditions can only be evaluated in an experiment; "
-            "remove them from the options and from `stop` in the policy"
-        )
-    preparation.check(experiment_run)
-    experiment_run.session = session
-    try:
-        injection.prepare(experiment_run)
-        injection.read_evidence(experiment_run)
-        injection.inject(experiment_run)
-        injection.verify(experiment_run)
-        if not experiment_run.problems:
-            yield experiment_run
-    finally:
-        recovery.roll_back(experiment_run)
-    if experiment_run.problems:
-        raise ClusterError("; ".join(experiment_run.problems))
 
 
 def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Conclusion, bool]:

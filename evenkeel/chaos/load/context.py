@@ -16,16 +16,17 @@ from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.profile import Profile
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment import run
 from evenkeel.chaos.experiment.runner import find_experiment
-from evenkeel.chaos.experiment.steps.preparation import NotStartedError
+from evenkeel.chaos.experiment.steps.preparation import open_run
 from evenkeel.chaos.faults import catalogue as faults
 from evenkeel.chaos.load import manifests
 from evenkeel.chaos.load.apply import Applier
+from evenkeel.chaos.load.load_block import LoadBlock
 from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import Sampler, Workload, sample_workload
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
 from evenkeel.chaos.load.traffic import LocustProcess, Traffic, stop_traffic
+from evenkeel.chaos.safety.interrupt import Interrupted
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
@@ -140,23 +141,29 @@ class LoadContext:
         """Inject a fault into a Deployment of the load test, and roll it back at the end of the block.
 
         Raises:
-            LoadTestError: A preflight check failed, or the traffic ended before the fault.
-            Exception: Any other error of `evenkeel.chaos.experiment.run.injected`.
+            LoadTestError: The fault was refused, stopped, not proven or not rolled back, or came after the traffic.
+            Interrupted: A signal has arrived. The fault was rolled back.
         """
         experiment, fault = find_experiment(fault_id, target)
-        settings = replace(self.settings, app=f"{self.namespace}/{deployment}")
-        try:
-            with run.injected(experiment, settings, fault, self.safety) as injection:
-                self.mark("acted", f"{fault.id} {fault.title}: {injection.victim.name}", at=injection.times.injected)
-                if not all(locust.is_sending_at(injection.times.injected) for locust in self.traffic.values()):
+        run = open_run(experiment, replace(self.settings, app=f"{self.namespace}/{deployment}"), fault)
+        block = LoadBlock(run, self.safety)
+        with block.opened():
+            block.prepare()
+            block.start()
+            if not run.problems:
+                self.mark("acted", f"{fault.id} {fault.title}: {run.victim.name}", at=run.times.injected)
+                if not all(locust.is_sending_at(run.times.injected) for locust in self.traffic.values()):
                     raise LoadTestError(
                         f"{fault.id} was injected after the traffic had ended, because the steps before it were slow; "
                         "run the load test again"
                     )
                 yield
-        except NotStartedError as error:
-            raise LoadTestError(f"{fault.id}: {error}") from error
-        if injection.injection.journal_entry is not None:
+        if run.interrupted:
+            raise Interrupted("a signal")
+        stops = [] if run.trigger is None else [f"stopped by a stop condition: {run.trigger.message}"]
+        if reasons := [*run.refusals, *stops, *run.problems]:
+            raise LoadTestError(f"{fault.id}: {'; '.join(reasons)}")
+        if run.injection.journal_entry is not None:
             self.mark("acted", f"rolled back: {fault.title}")
 
     def record_rollback(self, entry: Rollback) -> None:

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import signal
+import time
 from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.steps import stop_conditions
 from evenkeel.chaos.load.context import LoadContext, LoadTestError
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.guard import GuardError
+from evenkeel.chaos.safety.monitor import Condition
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest
 from tests.chaos.load.simulated import SimulatedCluster
@@ -44,7 +48,7 @@ def test_nothing_is_injected_without_the_watchdog(context: LoadContext, simulate
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(context.safety.guard, "check", refuse)
-        with pytest.raises(GuardError):
+        with pytest.raises(LoadTestError, match="the watchdog is gone"):
             kill_a_pod(context)
     assert simulated.changed == []
 
@@ -56,10 +60,33 @@ def test_the_permissions_of_the_fault_are_checked(context: LoadContext, simulate
     assert simulated.changed == []
 
 
-def test_stop_conditions_are_refused_because_nothing_evaluates_them(context: LoadContext) -> None:
+def test_a_limit_on_outages_is_refused_because_nothing_evaluates_it(context: LoadContext) -> None:
     context.settings = replace(context.settings, stop_after_outage=5)
-    with pytest.raises(LoadTestError, match="stop conditions"):
+    with pytest.raises(LoadTestError, match="--stop-after-outage"):
         kill_a_pod(context)
+
+
+def test_a_stop_condition_ends_the_fault_and_the_load_test(
+    context: LoadContext, simulated: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    alert = Condition("alert", lambda: "firing" if context.marks else "")
+    monkeypatch.setattr(stop_conditions, "on_prometheus", lambda _: [alert])
+    with pytest.raises(LoadTestError, match="alert: firing"), context.injected("F-08", "", "web"):
+        time.sleep(30)
+    assert simulated.cordoned() == []
+
+
+def test_a_signal_ends_the_fault_and_the_load_test(context: LoadContext, simulated: SimulatedCluster) -> None:
+    with pytest.raises(KeyboardInterrupt), context.injected("F-08", "", "web"):
+        signal.raise_signal(signal.SIGTERM)
+    assert simulated.cordoned() == []
+
+
+def test_the_load_test_goes_on_without_waiting_for_health(context: LoadContext, simulated: SimulatedCluster) -> None:
+    simulated.replaces_pods = False
+    kill_a_pod(context)
+    kill_a_pod(context)
+    assert [change.split()[0] for change in simulated.changed] == ["DELETE", "DELETE"]
 
 
 def test_a_fault_without_effect_ends_the_load_test(

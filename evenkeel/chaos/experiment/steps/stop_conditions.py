@@ -5,19 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from functools import partial
 
-from evenkeel.base.profile.fields import Profile, Stop
 from evenkeel.chaos.context.monitoring import prometheus_for
-from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.safety import promql
 from evenkeel.chaos.safety.monitor import Condition, evaluate
 from evenkeel.chaos.safety.preflight import Refusal, RefusedError
 from evenkeel.kube.prometheus.client import PrometheusError
-
-
-def any_given(settings: Settings, profile: Profile) -> bool:
-    """Return whether the options or the profile have a stop condition."""
-    return any((settings.stop_after_outage, settings.stop_on_query, settings.stop_on_alert, profile.stop != Stop()))
 
 
 def outage_limit_s(run: ExperimentRun) -> float:
