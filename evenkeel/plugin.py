@@ -21,6 +21,7 @@ PARTS = (
     "evenkeel.audit.matrix_plugin",
     "evenkeel.chaos.plugin",
     "evenkeel.chaos.load.plugin",
+    "evenkeel.control_plugin",
     "evenkeel.report.recorder",
 )
 """The modules of the pytest plugins that `--evenkeel` loads."""

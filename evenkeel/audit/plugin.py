@@ -36,6 +36,7 @@ READ_ONLY_LAYER_COUNT = 4  # the first entries of LAYERS, whose controls are rea
 CONTROL_PROPERTY = "evenkeel.control"
 SESSION_KEY = pytest.StashKey[AuditSession]()
 CONTROL_KEY = pytest.StashKey[Control]()
+EXPECT_KEY = pytest.StashKey[Expect]()
 COLLECTED_IDS_KEY = pytest.StashKey[set[str]]()
 INTERRUPTION_KEY = pytest.StashKey[KeyboardInterrupt]()
 
@@ -210,7 +211,6 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, o
     if control is None:
         return (yield)
     session = get_session(pyfuncitem.config)
-    expect = pyfuncitem.funcargs.get(fixture_names.full_name("expect"))
     if session.input.loaded_snapshot is not None:
         session.input.loaded_snapshot.reset_kinds_read()
     started = time.perf_counter()
@@ -224,7 +224,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, o
         error = AssertionError(str(raised))
     outcome = verdict.compute_outcome(
         control,
-        expect if isinstance(expect, Expect) else None,
+        pyfuncitem.stash.get(EXPECT_KEY, None),
         error,
         snapshot=session.input.loaded_snapshot,
         waivers=session.input.waivers,
@@ -335,9 +335,10 @@ def cluster(pytestconfig: pytest.Config) -> Cluster:
 
 
 @control_fixture("function")
-def expect() -> Expect:
+def expect(request: pytest.FixtureRequest) -> Expect:
     """The collector for the findings of one control."""
-    return Expect()
+    collector = request.node.stash[EXPECT_KEY] = Expect()  # it may be requested while the control runs
+    return collector
 
 
 def _view_fixture(name: str, view_class: type[View]) -> Any:

@@ -1,21 +1,18 @@
-"""pytest fixtures for the recovery suite: `run` runs an experiment and returns its measurement.
+"""The pytest hooks and fixtures for what all experiments of a run share.
 
 Every result is attached to the test as `("evenkeel.experiment", {...})`, an entry of `experiments[]` in run.json.
 """
 
 from __future__ import annotations
 
-import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-import msgspec
 import pytest
 
 from evenkeel.audit.fixture_names import control_fixture, full_name
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.plugin import get_session
-from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.wording import one_line
 from evenkeel.kube.clusters.cluster import Cluster
 
@@ -26,8 +23,6 @@ if TYPE_CHECKING:
 
 EXPERIMENT_REPORT_PROPERTY = "evenkeel.experiment"
 DISRUPTION_NOT_ALLOWED = "experiments change the cluster: permit them with --allow-disruption"
-
-Run = Callable[..., "Result"]
 
 
 def settings_from_options(cluster: Cluster, config: pytest.Config) -> Settings:
@@ -155,44 +150,3 @@ def audits(disruption: Settings) -> Audits:
 def experiments(disruption: Settings) -> list[Result]:
     """Return the results of the experiments that injected a fault, in order, for controls that run last."""
     return []
-
-
-@control_fixture("function")
-def run(
-    disruption: Settings,
-    audits: Audits,
-    experiments: list[Result],
-    record_property: Callable[[str, object], None],
-    request: pytest.FixtureRequest,
-) -> Run:
-    """Return a function that runs an experiment and returns its result: `run("master-power-cut", target="leader")`.
-
-    The function raises `NotApplicable` if the cluster does not support the fault, and `Unknown` after an interrupt.
-    """
-    from evenkeel.audit.expect import NotApplicable, VerdictUnknown
-    from evenkeel.base.crash import InternalError
-    from evenkeel.chaos.experiment import runner
-    from evenkeel.chaos.result import NOT_APPLICABLE
-    from evenkeel.chaos.safety import interrupt
-
-    def run_experiment(name: str, target: str = "") -> Result:
-        if request.session.shouldstop == interrupt.MESSAGE:
-            raise VerdictUnknown(f"{name}: {interrupt.MESSAGE}")
-        get_session(request.config).check_target()
-        with interrupt.track_signals() as interrupted:
-            try:
-                result = runner.run(name, disruption, target, audits)
-            except InternalError:
-                pytest.exit(f"internal error in {name}:\n{traceback.format_exc()}", pytest.ExitCode.INTERNAL_ERROR)
-            if interrupted():
-                request.session.shouldstop = interrupt.MESSAGE
-        record_property(EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result))
-        if result.injected is not None:
-            experiments.append(result)
-        if result.verdict == NOT_APPLICABLE:
-            raise NotApplicable(result.reason)
-        if result.reason_code is ReasonCode.NEEDS_CLUSTER:
-            raise VerdictUnknown(f"{name}: {result.reason}", result.reason_code)
-        return result
-
-    return run_experiment

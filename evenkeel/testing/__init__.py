@@ -17,11 +17,12 @@ from collections.abc import Iterator
 
 import pytest
 
+from evenkeel.audit.fixtures import Expect, Workloads, control
 from evenkeel.testing.api import Chaos
 from evenkeel.testing.fault_block import FaultBlock
 from evenkeel.testing.outcome import Outcome, RequestStats
 
-__all__ = ["Chaos", "FaultBlock", "Outcome", "RequestStats", "chaos"]
+__all__ = ["Chaos", "Expect", "FaultBlock", "Outcome", "RequestStats", "Workloads", "chaos", "control"]
 
 pytest_plugins = ["evenkeel.guest"]
 

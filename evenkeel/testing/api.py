@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Any
@@ -12,9 +12,11 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.audit.expect import Expect
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.pytest_options import is_set, usable_flag
 from evenkeel.base.result.model import Experiment, Verdict
+from evenkeel.chaos.checks import evaluation
 from evenkeel.chaos.context.application import resolve
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -28,6 +30,7 @@ from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.rest import Rest
+from evenkeel.testing import controls
 from evenkeel.testing.fault_block import FaultBlock, entered
 from evenkeel.testing.outcome import Outcome
 
@@ -137,7 +140,39 @@ class Chaos:
             "locust_spawn_rate": spawn_rate,
             "max_outage_s": max_outage_s,
         }
-        settings = self._settings_with(must_survive=True, **arguments)
+        return self._survived(fault, target, self._settings_with(must_survive=True, **arguments))
+
+    def measure(self, fault: str, *, app: str | None = None, target: str = "") -> Outcome:
+        """Inject a fault under Evenkeel's own probes, wait for the recovery, roll it back, and judge it by the policy.
+
+        This is `assert_survives` for controls. The application's tier decides whether it must survive the fault. Each
+        missed objective and failed check becomes a finding, and a fault without a verdict makes the control `unknown`;
+        the control goes on in both cases. A fault that the cluster does not support ends it as not applicable. Any
+        other test fails unless the verdict is `pass`.
+
+        A fault that has no verdict because other work starved the machine is injected once more.
+
+        Args:
+            fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
+            target: One of the fault's targets, which are its variants.
+        """
+        __tracebackhide__ = True
+        self._before_fault()
+        settings = self._settings_with(app=app)
+        if (expect := controls.collector(self._request)) is None:
+            return self._survived(fault, target, settings)
+        result = controls.run_experiment(self._request, fault, target, settings)
+        evaluation.evaluate(result, expect)
+        return Outcome(result, expect)
+
+    def targets(self, fault: str) -> Iterator[str]:
+        """Yield the targets of a fault that this cluster supports. A control's report names the others."""
+        expect = controls.collector(self._request) or Expect()
+        return evaluation.available_targets(runner.find_experiment(fault)[1], self._settings.open_cluster(), expect)
+
+    def _survived(self, fault: str, target: str, settings: Settings) -> Outcome:
+        __tracebackhide__ = True
         result = self._run(fault, target, settings)
         if result.verdict != Verdict.PASS:
             headline = f"{settings.app} {_HEADLINES[result.verdict]} {result.name}"

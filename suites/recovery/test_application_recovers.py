@@ -2,11 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, control
-from evenkeel.chaos.checks.evaluation import available_targets, evaluate_application, outage_subject
-from evenkeel.chaos.plugin import Run
-from evenkeel.chaos.result import UNKNOWN, explain
-from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.testing import Chaos, control
 
 
 @control(
@@ -18,11 +14,14 @@ from evenkeel.kube.clusters.cluster import Cluster
     "free capacity on the nodes.",
     source="F-01",
 )
-def test_pod_kill_is_survived(run: Run, expect: Expect) -> None:
+def test_pod_kill_is_survived(chaos: Chaos) -> None:
     """One Ready pod of the monitored application is killed without a grace period. Every target's longest outage must
     stay within the policy's recovery objective for F-01, and a replacement must be Ready in time.
     """
-    evaluate_application(run("pod-kill", target="kill"), expect)
+    kill = chaos.measure("pod-kill", target="kill")
+    kill.expect_outages_within_objectives("app")
+    kill.expect_passed("replacement-ready")
+    kill.expect_recovery_in_prometheus()
 
 
 @control(
@@ -34,11 +33,13 @@ def test_pod_kill_is_survived(run: Run, expect: Expect) -> None:
     source="F-02",
     set="complete",
 )
-def test_container_kill_is_survived(run: Run, expect: Expect) -> None:
+def test_container_kill_is_survived(chaos: Chaos) -> None:
     """Every process of one container of the monitored application gets SIGKILL. Every target's longest outage must stay
     within the policy's recovery objective for F-02, and the container must be restarted and its pod Ready in time.
     """
-    evaluate_application(run("container-kill"), expect)
+    kill = chaos.measure("container-kill")
+    kill.expect_outages_within_objectives("app")
+    kill.expect_passed("restart")
 
 
 @control(
@@ -51,12 +52,14 @@ def test_container_kill_is_survived(run: Run, expect: Expect) -> None:
     source="F-03",
     set="complete",
 )
-def test_killing_all_pods_on_one_node_is_survived(run: Run, expect: Expect) -> None:
+def test_killing_all_pods_on_one_node_is_survived(chaos: Chaos) -> None:
     """On the worker with the most pods of the monitored application, all of them are killed at once. Every target's
     longest outage must stay within the policy's recovery objective for F-03, and as many pods as before must be Ready
     in time.
     """
-    evaluate_application(run("node-pods-kill"), expect)
+    kill = chaos.measure("node-pods-kill")
+    kill.expect_outages_within_objectives("app")
+    kill.expect_passed("replacement-ready")
 
 
 @control(
@@ -70,23 +73,22 @@ def test_killing_all_pods_on_one_node_is_survived(run: Run, expect: Expect) -> N
     source="F-26",
     set="complete",
 )
-def test_rolling_update_under_load_loses_no_request(run: Run, expect: Expect) -> None:
+def test_rolling_update_under_load_loses_no_request(chaos: Chaos) -> None:
     """The monitored application gets a new revision three times, and each is rolled back afterwards: one that works and
     must replace all pods, one that never becomes Ready, and one that never becomes Ready and is rolled back early. No
     request to the application may fail. At any time at least replicas - maxUnavailable pods must be Ready, and at most
     replicas + maxSurge may exist. A bad revision may have at most maxUnavailable + maxSurge pods, and none of them may
     be an endpoint.
     """
-    for target in ("good", "bad", "rollback"):
-        result = run("rolling-update", target=target)
-        evaluate_application(result, expect)
-        for app in result.targets if result.verdict != UNKNOWN else ():
-            if app.kind != "app" or app.budget_s is None:
-                continue
-            if app.failed and result.starvation:
-                expect.uncertain(outage_subject(result, app), f"{result.starvation}; {explain(app)}")
-            else:
-                expect(outage_subject(result, app), app.failed == 0, explain(app))
+    update = chaos.measure("rolling-update", target="good")
+    update.expect_no_failed_requests()
+    update.expect_passed("good-revision", "rollout-bounds")
+    update.expect_recovery_in_prometheus()
+
+    for target in ("bad", "rollback"):
+        update = chaos.measure("rolling-update", target=target)
+        update.expect_no_failed_requests()
+        update.expect_passed("bad-revision-stops", "bad-revision-unserved", "rollout-bounds")
 
 
 @control(
@@ -99,14 +101,19 @@ def test_rolling_update_under_load_loses_no_request(run: Run, expect: Expect) ->
     source="F-43",
     set="complete",
 )
-def test_surplus_and_missing_replicas_converge(run: Run, expect: Expect) -> None:
+def test_surplus_and_missing_replicas_converge(chaos: Chaos) -> None:
     """A pod with the labels of the application's ReplicaSet is added: it must be deleted, and all others must stay
     Ready. Applying the manifest again (as a server-side dry run) must not change generation and spec. Then a pod is
     deleted (F-01), and must be replaced. All this must happen within the policy's recovery objectives for F-43 and
     F-01.
     """
-    evaluate_application(run("surplus-pod"), expect)
-    evaluate_application(run("pod-kill", target="delete"), expect)
+    surplus = chaos.measure("surplus-pod")
+    surplus.expect_outages_within_objectives("app")
+    surplus.expect_passed("surplus-gone", "others-untouched")
+
+    deletion = chaos.measure("pod-kill", target="delete")
+    deletion.expect_outages_within_objectives("app")
+    deletion.expect_passed("replacement-ready")
 
 
 @control(
@@ -119,14 +126,16 @@ def test_surplus_and_missing_replicas_converge(run: Run, expect: Expect) -> None
     source="F-44",
     set="complete",
 )
-def test_traffic_follows_readiness(run: Run, expect: Expect) -> None:
+def test_traffic_follows_readiness(chaos: Chaos) -> None:
     """A Service with three pods is created in the run's namespace. One pod is deleted, and in a second experiment one
     is made unready for 4 s while its process still responds. The Service must have 3, then 2, then 3 endpoints.
     Connections are opened through the Service all the time: none may reach a pod that stopped being an endpoint 1.5 s
     ago or longer.
     """
-    evaluate_application(run("endpoint-loss", target="deleted"), expect)
-    evaluate_application(run("endpoint-loss", target="unready"), expect)
+    for target in ("deleted", "unready"):
+        loss = chaos.measure("endpoint-loss", target=target)
+        loss.expect_outages_within_objectives("app")
+        loss.expect_passed("endpoints", "only-ready-reached")
 
 
 @control(
@@ -140,12 +149,14 @@ def test_traffic_follows_readiness(run: Run, expect: Expect) -> None:
     source="F-45",
     set="complete",
 )
-def test_services_outlive_the_control_plane(run: Run, expect: Expect) -> None:
+def test_services_outlive_the_control_plane(chaos: Chaos) -> None:
     """Every API server is stopped for 8 s. The application's outage must stay within the policy's recovery objective
     for F-45, by default none. No write may be acknowledged during this time, and reads and writes must work again
     within the recovery objective once the API servers may start.
     """
-    evaluate_application(run("control-plane-down"), expect)
+    outage = chaos.measure("control-plane-down")
+    outage.expect_outages_within_objectives("app")
+    outage.expect_passed("api-write-refused", "api-read-return", "api-write-return")
 
 
 @control(
@@ -158,12 +169,14 @@ def test_services_outlive_the_control_plane(run: Run, expect: Expect) -> None:
     source="F-21",
     set="complete",
 )
-def test_resource_hog_does_not_affect_other_pods(run: Run, cluster: Cluster, expect: Expect) -> None:
+def test_resource_hog_does_not_affect_other_pods(chaos: Chaos) -> None:
     """On the worker with the most pods of the monitored application, a pod uses all CPU cores. In further experiments a
     pod uses twice its memory limit and must be killed; a pod's log exceeds its limit of ephemeral-storage, and it must
     be evicted; and, where there is a node shell, the container runtime's file system runs out of inodes, so that no
     container can start there. No other pod may terminate, restart or become unready, and outages must stay within the
     policy's recovery objectives for F-21.
     """
-    for target in available_targets("F-21", cluster, expect):
-        evaluate_application(run("resource-hog", target=target), expect)
+    for target in chaos.targets("resource-hog"):
+        hog = chaos.measure("resource-hog", target=target)
+        hog.expect_outages_within_objectives("app")
+        hog.expect_passed("neighbours-unharmed")

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, control
-from evenkeel.chaos.checks.evaluation import evaluate
-from evenkeel.chaos.plugin import Run
+from evenkeel.testing import Chaos, control
 
 
 @control(
@@ -17,12 +15,15 @@ from evenkeel.chaos.plugin import Run
     "timeout and the leaders' leases.",
     source="F-10",
 )
-def test_power_cut_of_the_etcd_leaders_node_is_survived(run: Run, expect: Expect) -> None:
+def test_power_cut_of_the_etcd_leaders_node_is_survived(chaos: Chaos) -> None:
     """The control-plane node of the etcd leader loses power. Reads, writes and the application must work again within
     the policy's recovery objectives for F-10, and leaders must be replaced in time. No acknowledged write may be lost,
     and there may never be two leaders at once.
     """
-    evaluate(run("master-power-cut", target="leader"), expect)
+    power_cut = chaos.measure("master-power-cut", target="leader")
+    power_cut.expect_outages_within_objectives("api-read", "api-write")
+    power_cut.expect_passed("acknowledged-writes", "single-leader")  # and "takeover", if the node held a Lease
+    power_cut.expect_recovery_in_prometheus()
 
 
 @control(
@@ -35,11 +36,13 @@ def test_power_cut_of_the_etcd_leaders_node_is_survived(run: Run, expect: Expect
     source="F-11",
     set="complete",
 )
-def test_other_api_servers_take_over(run: Run, expect: Expect) -> None:
+def test_other_api_servers_take_over(chaos: Chaos) -> None:
     """One API server's process is killed. Reads and writes through the load balancer must work again within the
     policy's recovery objectives for F-11, and the kubelet must restart the API server.
     """
-    evaluate(run("api-server-kill"), expect)
+    kill = chaos.measure("api-server-kill")
+    kill.expect_outages_within_objectives("api-read", "api-write")
+    kill.expect_passed("restart")
 
 
 @control(
@@ -52,11 +55,13 @@ def test_other_api_servers_take_over(run: Run, expect: Expect) -> None:
     source="F-12",
     set="complete",
 )
-def test_another_controller_manager_takes_over(run: Run, expect: Expect) -> None:
+def test_another_controller_manager_takes_over(chaos: Chaos) -> None:
     """The leading controller-manager's process is killed. Another must hold the Lease within the policy's recovery
     objective for F-12, and neither the API nor the application may have an outage.
     """
-    evaluate(run("controller-manager-kill"), expect)
+    kill = chaos.measure("controller-manager-kill")
+    kill.expect_outages_within_objectives("api-read", "api-write")
+    kill.expect_passed("takeover")
 
 
 @control(
@@ -71,12 +76,14 @@ def test_another_controller_manager_takes_over(run: Run, expect: Expect) -> None
     source="F-20",
     set="complete",
 )
-def test_standby_load_balancer_takes_over_the_address(run: Run, expect: Expect) -> None:
+def test_standby_load_balancer_takes_over_the_address(chaos: Chaos) -> None:
     """The machine that holds the virtual address loses power; in a second experiment its proxy is killed and stays
     down. Reads, writes and the application must be back within the policy's recovery objectives for F-20.
     """
-    evaluate(run("balancer-kill", target="machine"), expect)
-    evaluate(run("balancer-kill", target="process"), expect)
+    for target in ("machine", "process"):
+        kill = chaos.measure("balancer-kill", target=target)
+        kill.expect_outages_within_objectives("api-read", "api-write")
+        kill.expect_passed("takeover")
 
 
 @control(
@@ -90,10 +97,12 @@ def test_standby_load_balancer_takes_over_the_address(run: Run, expect: Expect) 
     source="F-22",
     set="complete",
 )
-def test_clock_skew_causes_no_second_leader(run: Run, expect: Expect) -> None:
+def test_clock_skew_causes_no_second_leader(chaos: Chaos) -> None:
     """The clock of the leading controller-manager is set an hour ahead, then an hour behind; then the leading
     scheduler's an hour ahead, and an API server's ten minutes behind. No other instance may take over, there may never
     be two leaders at once, and no target's outage may be longer than the policy's recovery objectives for F-22.
     """
     for target in ("leader-ahead", "leader-behind", "scheduler-ahead", "api-server"):
-        evaluate(run("clock-skew", target=target), expect)
+        skew = chaos.measure("clock-skew", target=target)
+        skew.expect_outages_within_objectives("api-read", "api-write")
+        skew.expect_passed("leader-stays", "single-leader")

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, control
-from evenkeel.chaos.checks.evaluation import evaluate
-from evenkeel.chaos.plugin import Run
+from evenkeel.testing import Chaos, control
 
 
 @control(
@@ -17,12 +15,15 @@ from evenkeel.chaos.plugin import Run
     source="F-13",
     set="complete",
 )
-def test_etcd_elects_a_new_leader_in_time(run: Run, expect: Expect) -> None:
+def test_etcd_elects_a_new_leader_in_time(chaos: Chaos) -> None:
     """The process of etcd's leader is killed. A new leader must be elected, and reads and writes must work again,
     within the policy's recovery objectives for F-13. No acknowledged write may be lost, and there may never be two
     leaders at once.
     """
-    evaluate(run("etcd-member-kill", target="leader"), expect)
+    kill = chaos.measure("etcd-member-kill", target="leader")
+    kill.expect_outages_within_objectives("api-read", "api-write")
+    kill.expect_passed("takeover", "acknowledged-writes", "single-leader")
+    kill.expect_recovery_in_prometheus()
 
 
 @control(
@@ -36,12 +37,14 @@ def test_etcd_elects_a_new_leader_in_time(run: Run, expect: Expect) -> None:
     source="F-14; etcd: Runtime reconfiguration",
     set="complete",
 )
-def test_a_lost_etcd_member_is_replaced(run: Run, expect: Expect) -> None:
+def test_a_lost_etcd_member_is_replaced(chaos: Chaos) -> None:
     """A follower is stopped, its data is deleted, and it is removed from the members. Outages must stay within the
     policy's recovery objectives for F-14, a new member must vote in its place at the end, and no acknowledged write
     may be lost.
     """
-    evaluate(run("etcd-member-loss"), expect)
+    loss = chaos.measure("etcd-member-loss")
+    loss.expect_outages_within_objectives("api-read", "api-write")
+    loss.expect_passed("member-replaced", "acknowledged-writes")
 
 
 @control(
@@ -55,13 +58,16 @@ def test_a_lost_etcd_member_is_replaced(run: Run, expect: Expect) -> None:
     source="F-15",
     set="complete",
 )
-def test_etcd_quorum_loss_is_survived(run: Run, expect: Expect) -> None:
+def test_etcd_quorum_loss_is_survived(chaos: Chaos) -> None:
     """Two of three members, among them the leader, are stopped at once and started again after ten seconds. In between
     no write may be acknowledged, requests must fail within the policy's recovery objective `refusal` for F-15, and the
     application must have no outage. Afterwards reads and writes must work again within `return`, and every acknowledged
     write must exist.
     """
-    evaluate(run("etcd-quorum-loss"), expect)
+    loss = chaos.measure("etcd-quorum-loss")
+    loss.expect_passed(
+        "clean-refusal", "api-write-refused", "api-read-return", "api-write-return", "acknowledged-writes"
+    )
 
 
 @control(
@@ -74,12 +80,14 @@ def test_etcd_quorum_loss_is_survived(run: Run, expect: Expect) -> None:
     source="F-16; etcd: Maintenance, Space quota",
     set="complete",
 )
-def test_full_etcd_is_reported_and_recovers(run: Run, expect: Expect) -> None:
+def test_full_etcd_is_reported_and_recovers(chaos: Chaos) -> None:
     """A member is filled up to its quota. During its NOSPACE alarm SYS-11 must report it, no write may be acknowledged,
     and reads and the application must keep working. After compacting, defragmenting and disarming the alarm, writes
     must work again within the policy's recovery objective `return` for F-16, and no alarm may be left.
     """
-    evaluate(run("etcd-full"), expect)
+    full = chaos.measure("etcd-full")
+    full.expect_outages_within_objectives("api-read")
+    full.expect_passed("seen-by-SYS-11", "api-write-refused", "api-write-return", "alarms-off")
 
 
 @control(
@@ -93,12 +101,14 @@ def test_full_etcd_is_reported_and_recovers(run: Run, expect: Expect) -> None:
     source="F-23",
     set="complete",
 )
-def test_expired_certificate_affects_only_its_api_server(run: Run, expect: Expect) -> None:
+def test_expired_certificate_affects_only_its_api_server(chaos: Chaos) -> None:
     """One API server gets a serving certificate that is valid for seconds. SYS-17 must report it. After it has expired,
     outages of reads and writes through the load balancer must stay within the policy's recovery objectives for F-23,
     and after the renewal clients must trust that server again.
     """
-    evaluate(run("certificate-expiry"), expect)
+    expiry = chaos.measure("certificate-expiry")
+    expiry.expect_outages_within_objectives("api-read", "api-write")
+    expiry.expect_passed("seen-by-SYS-17", "renewed")
 
 
 @control(
@@ -113,12 +123,14 @@ def test_expired_certificate_affects_only_its_api_server(run: Run, expect: Expec
     source="F-31; Kubernetes: Creating highly available clusters with kubeadm",
     set="complete",
 )
-def test_lost_control_plane_node_is_replaced(run: Run, expect: Expect) -> None:
+def test_lost_control_plane_node_is_replaced(chaos: Chaos) -> None:
     """A control-plane node loses power and all of its disks, its etcd member is removed and its Node deleted; then a
     new machine joins. Outages must stay within the policy's recovery objectives for F-31, and the new node must be
     Ready with a voting etcd member. No acknowledged write may be lost, and there may never be two leaders at once.
     """
-    evaluate(run("control-plane-loss"), expect)
+    loss = chaos.measure("control-plane-loss")
+    loss.expect_outages_within_objectives("api-read", "api-write")
+    loss.expect_passed("control-plane-replaced", "acknowledged-writes", "single-leader")
 
 
 @control(
@@ -131,12 +143,14 @@ def test_lost_control_plane_node_is_replaced(run: Run, expect: Expect) -> None:
     source="F-32; Kubernetes: Certificate management with kubeadm",
     set="complete",
 )
-def test_certificates_are_renewed_without_an_outage(run: Run, expect: Expect) -> None:
+def test_certificates_are_renewed_without_an_outage(chaos: Chaos) -> None:
     """On one control-plane node after the other kubeadm renews every certificate and the static pods are restarted.
     Afterwards each certificate must be a new one. Outages must stay within the policy's recovery objectives for F-32,
     no acknowledged write may be lost, and there may never be two leaders at once.
     """
-    evaluate(run("certificate-renewal"), expect)
+    renewal = chaos.measure("certificate-renewal")
+    renewal.expect_outages_within_objectives("api-read", "api-write")
+    renewal.expect_passed("renewed", "acknowledged-writes", "single-leader")
 
 
 @control(
@@ -149,10 +163,11 @@ def test_certificates_are_renewed_without_an_outage(run: Run, expect: Expect) ->
     source="F-33; etcd: Disaster recovery",
     set="complete",
 )
-def test_etcd_is_restored_from_a_snapshot(run: Run, expect: Expect) -> None:
+def test_etcd_is_restored_from_a_snapshot(chaos: Chaos) -> None:
     """A snapshot is taken, then all data of all members is gone, and it is restored on each. Every write acknowledged
     before the snapshot was started, or after the restore, must exist. Those in between are lost by any restore and only
     counted. The application must have no outage, and reads and writes must work again within the policy's recovery
     objective `return` for F-33.
     """
-    evaluate(run("etcd-restore"), expect)
+    restore = chaos.measure("etcd-restore")
+    restore.expect_passed("restored", "api-read-return", "api-write-return", "acknowledged-writes")

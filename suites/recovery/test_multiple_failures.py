@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, control
-from evenkeel.chaos.checks.evaluation import evaluate
-from evenkeel.chaos.plugin import Run
+from evenkeel.testing import Chaos, control
 
 
 @control(
@@ -18,15 +16,20 @@ from evenkeel.chaos.plugin import Run
     source="F-29",
     set="complete",
 )
-def test_several_failures_are_survived(run: Run, expect: Expect) -> None:
+def test_several_failures_are_survived(chaos: Chaos) -> None:
     """The control-plane node of the etcd leader and the worker with most pods of the monitored application lose power
     at the same moment. In a second experiment the workers are rebooted one after the other, each only when everything
     is healthy again, so that two are never down together. Outages must stay within the policy's recovery objectives
     for F-29, and leaders must be replaced in time. No acknowledged write may be lost, and there may never be two
     leaders at once.
     """
-    evaluate(run("several-at-once", target="pair"), expect)
-    evaluate(run("several-at-once", target="rolling"), expect)
+    pair = chaos.measure("several-at-once", target="pair")
+    pair.expect_outages_within_objectives("api-read", "api-write")
+    pair.expect_passed("acknowledged-writes", "single-leader")
+
+    reboots = chaos.measure("several-at-once", target="rolling")
+    reboots.expect_outages_within_objectives("api-read", "api-write")
+    reboots.expect_passed("one-at-a-time", "acknowledged-writes", "single-leader")
 
 
 @control(
@@ -40,10 +43,12 @@ def test_several_failures_are_survived(run: Run, expect: Expect) -> None:
     source="F-30",
     set="complete",
 )
-def test_cluster_recovers_from_a_complete_power_cut(run: Run, expect: Expect) -> None:
+def test_cluster_recovers_from_a_complete_power_cut(chaos: Chaos) -> None:
     """Every node loses power at the same moment and gets it back two seconds later. Within the policy's recovery
     objectives for F-30 the API and the application must respond again, leaders must be elected, as many replicas as
     before must be Ready, and a pod must resolve a Service's name and reach its ClusterIP. Every acknowledged write must
     exist.
     """
-    evaluate(run("whole-cluster-power-cut"), expect)
+    power_cut = chaos.measure("whole-cluster-power-cut")
+    power_cut.expect_outages_within_objectives("api-read", "api-write")
+    power_cut.expect_passed("replacement-ready", "acknowledged-writes", "single-leader")

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, control
-from evenkeel.chaos.checks.evaluation import evaluate
-from evenkeel.chaos.plugin import Run
+from evenkeel.testing import Chaos, control
 
 
 @control(
@@ -18,14 +16,16 @@ from evenkeel.chaos.plugin import Run
     source="F-17",
     set="complete",
 )
-def test_partition_of_one_node_is_survived(run: Run, expect: Expect) -> None:
+def test_partition_of_one_node_is_survived(chaos: Chaos) -> None:
     """The worker with the most pods of the monitored application is cut off from the network, and in a second
     experiment the control-plane node of the etcd leader. Every target must work again within the policy's recovery
     objectives for F-17, and leaders and pods must be replaced in time. No acknowledged write may be lost, there may
     never be two leaders at once, and everything must be healthy again within a minute after the network is repaired.
     """
-    evaluate(run("partition", target="worker"), expect)
-    evaluate(run("partition", target="leader"), expect)
+    for target in ("worker", "leader"):
+        partition = chaos.measure("partition", target=target)
+        partition.expect_outages_within_objectives("api-read", "api-write")
+        partition.expect_passed("acknowledged-writes", "single-leader")
 
 
 @control(
@@ -39,7 +39,7 @@ def test_partition_of_one_node_is_survived(run: Run, expect: Expect) -> None:
     source="F-17",
     set="complete",
 )
-def test_only_the_majority_side_of_a_partition_accepts_writes(run: Run, expect: Expect) -> None:
+def test_only_the_majority_side_of_a_partition_accepts_writes(chaos: Chaos) -> None:
     """There are three experiments: the zone of the control-plane node of the etcd leader is cut off from the other
     zones, while its nodes still reach each other; that node can send packets but receives none; and a control-plane
     node that does not lead etcd is cut off from all others. The majority's side must respond within the policy's
@@ -47,7 +47,9 @@ def test_only_the_majority_side_of_a_partition_accepts_writes(run: Run, expect: 
     everything must become healthy by itself after the network is repaired.
     """
     for target in ("halves", "one-way", "minority-master"):
-        evaluate(run("partition", target=target), expect)
+        partition = chaos.measure("partition", target=target)
+        partition.expect_outages_within_objectives("api-read", "api-write")
+        partition.expect_passed("acknowledged-writes", "single-leader")
 
 
 @control(
@@ -61,13 +63,13 @@ def test_only_the_majority_side_of_a_partition_accepts_writes(run: Run, expect: 
     source="F-28",
     set="complete",
 )
-def test_failing_endpoint_is_ejected(run: Run, expect: Expect) -> None:
+def test_failing_endpoint_is_ejected(chaos: Chaos) -> None:
     """In three experiments one pod of the monitored application refuses connections, does not respond, and is slow, for
     15 s each, while its readiness probe succeeds. Requests to the application's external address are monitored. After a
     short time only few of them may fail, and outages must stay within the policy's recovery objectives for F-28.
     """
     for target in ("refuses", "silent", "slow"):
-        evaluate(run("endpoint-failure", target=target), expect)
+        chaos.measure("endpoint-failure", target=target)  # its checks are named after the run's probes
 
 
 @control(
@@ -81,10 +83,12 @@ def test_failing_endpoint_is_ejected(run: Run, expect: Expect) -> None:
     source="F-18",
     set="complete",
 )
-def test_degraded_link_is_tolerated(run: Run, expect: Expect) -> None:
+def test_degraded_link_is_tolerated(chaos: Chaos) -> None:
     """In four experiments the link of the worker with the most pods of the monitored application loses packets, has
     little bandwidth, delays packets, and corrupts frames. Outages, the share of failed requests and the 99th percentile
     must stay within the policy's recovery objectives for F-18.
     """
     for target in ("loss", "bandwidth", "latency", "corruption"):
-        evaluate(run("bad-link", target=target), expect)
+        link = chaos.measure("bad-link", target=target)
+        link.expect_outages_within_objectives("api-read", "api-write")
+        link.expect_passed("api-read-failed-percent", "api-read-p99")

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, control
-from evenkeel.chaos.checks.evaluation import evaluate_application
-from evenkeel.chaos.plugin import Run
+from evenkeel.testing import Chaos, control
 
 
 @control(
@@ -16,12 +14,15 @@ from evenkeel.chaos.plugin import Run
     "the toleration of the unreachable taint; spread replicas over nodes.",
     source="F-04",
 )
-def test_worker_power_cut_is_survived(run: Run, expect: Expect) -> None:
+def test_worker_power_cut_is_survived(chaos: Chaos) -> None:
     """The worker with the most pods of the monitored application loses power. Every target's longest outage must stay
     within the policy's recovery objectives for F-04, and as many replicas as before must be Ready in time on other
     nodes.
     """
-    evaluate_application(run("node-power-cut"), expect)
+    power_cut = chaos.measure("node-power-cut")
+    power_cut.expect_outages_within_objectives("app")
+    power_cut.expect_passed("replacement-ready")
+    power_cut.expect_recovery_in_prometheus()
 
 
 @control(
@@ -34,12 +35,14 @@ def test_worker_power_cut_is_survived(run: Run, expect: Expect) -> None:
     source="F-05",
     set="complete",
 )
-def test_rebooted_worker_rejoins(run: Run, expect: Expect) -> None:
+def test_rebooted_worker_rejoins(chaos: Chaos) -> None:
     """The worker with the most pods of the monitored application loses power and gets it back at once. Outages must
     stay within the policy's recovery objectives for F-05, and as many replicas as before must be Ready in time, on any
     node.
     """
-    evaluate_application(run("node-reboot"), expect)
+    reboot = chaos.measure("node-reboot")
+    reboot.expect_outages_within_objectives("app")
+    reboot.expect_passed("replacement-ready")
 
 
 @control(
@@ -52,13 +55,14 @@ def test_rebooted_worker_rejoins(run: Run, expect: Expect) -> None:
     source="F-06",
     set="complete",
 )
-def test_containers_keep_serving_without_kubelet_or_runtime(run: Run, expect: Expect) -> None:
+def test_containers_keep_serving_without_kubelet_or_runtime(chaos: Chaos) -> None:
     """On the worker with the most pods of the monitored application the kubelet is stopped, and in a second experiment
     the container runtime. No target's outage may be longer than the policy's recovery objectives for F-06, also while
     they start again.
     """
-    evaluate_application(run("kubelet-stop", target="kubelet"), expect)
-    evaluate_application(run("kubelet-stop", target="runtime"), expect)
+    for target in ("kubelet", "runtime"):
+        stop = chaos.measure("kubelet-stop", target=target)
+        stop.expect_outages_within_objectives("app")
 
 
 @control(
@@ -72,11 +76,12 @@ def test_containers_keep_serving_without_kubelet_or_runtime(run: Run, expect: Ex
     source="F-08",
     set="complete",
 )
-def test_drain_loses_no_request(run: Run, expect: Expect) -> None:
+def test_drain_loses_no_request(chaos: Chaos) -> None:
     """The worker with the most pods of the monitored application is cordoned and drained through the Eviction API,
     which honours disruption budgets. No target's outage may be longer than the policy's recovery objectives for F-08.
     """
-    evaluate_application(run("node-drain"), expect)
+    drain = chaos.measure("node-drain")
+    drain.expect_outages_within_objectives("app")
 
 
 @control(
@@ -90,10 +95,12 @@ def test_drain_loses_no_request(run: Run, expect: Expect) -> None:
     source="F-09",
     set="complete",
 )
-def test_zone_outage_is_survived(run: Run, expect: Expect) -> None:
+def test_zone_outage_is_survived(chaos: Chaos) -> None:
     """Every node of a zone with pods of the monitored application loses power at once: the etcd leader's zone if it
     has any, or else the zone with most. Reads, writes and the application must work again within the policy's recovery
     objectives for F-09, and leaders must be replaced in time. No acknowledged write may be lost, there may never be two
     leaders at once, and as many replicas as before must become Ready in the remaining zones.
     """
-    evaluate_application(run("zone-outage", target="leader"), expect)
+    outage = chaos.measure("zone-outage", target="leader")
+    outage.expect_outages_within_objectives("app", "api-read", "api-write")
+    outage.expect_passed("replacement-ready", "acknowledged-writes", "single-leader")

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, control
-from evenkeel.chaos.checks.evaluation import available_targets, evaluate
-from evenkeel.chaos.plugin import Run
-from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.testing import Chaos, control
 
 
 @control(
@@ -19,12 +16,13 @@ from evenkeel.kube.clusters.cluster import Cluster
     source="F-07",
     set="complete",
 )
-def test_traffic_continues_without_kube_proxy(run: Run, expect: Expect) -> None:
+def test_traffic_continues_without_kube_proxy(chaos: Chaos) -> None:
     """On the worker with the most pods of the monitored application kube-proxy is killed without a grace period, while
     a pod on that worker keeps resolving a name and calling a Service. No target's outage may be longer than
     the policy's recovery objectives for F-07, and the DaemonSet must replace the pod in time.
     """
-    evaluate(run("kube-proxy-kill"), expect)
+    kill = chaos.measure("kube-proxy-kill")
+    kill.expect_passed("replacement-ready")
 
 
 @control(
@@ -37,13 +35,14 @@ def test_traffic_continues_without_kube_proxy(run: Run, expect: Expect) -> None:
     source="F-19",
     set="complete",
 )
-def test_dns_recovers_after_its_pods_are_killed(run: Run, expect: Expect) -> None:
+def test_dns_recovers_after_its_pods_are_killed(chaos: Chaos) -> None:
     """One pod of CoreDNS is killed without a grace period, and in a second experiment all of them, while a pod of the
     monitored application or a probe pod keeps resolving a name. Names must be resolved again, and as many DNS pods as
     before must be Ready, within the policy's recovery objectives for F-19.
     """
-    evaluate(run("coredns-kill", target="one"), expect)
-    evaluate(run("coredns-kill", target="all"), expect)
+    for target in ("one", "all"):
+        kill = chaos.measure("coredns-kill", target=target)
+        kill.expect_passed("replacement-ready")
 
 
 @control(
@@ -57,13 +56,15 @@ def test_dns_recovers_after_its_pods_are_killed(run: Run, expect: Expect) -> Non
     source="F-24; Kubernetes: Admission Webhook Good Practices",
     set="complete",
 )
-def test_failed_webhook_blocks_only_its_own_objects(run: Run, expect: Expect) -> None:
+def test_failed_webhook_blocks_only_its_own_objects(chaos: Chaos) -> None:
     """A webhook with failurePolicy Fail and one server is created for the run; it checks only pods in the run's own
     namespace. SYS-23 must report it. Then its server is stopped. Until the webhook is removed, no pod can be created in
     that namespace; afterwards it must be possible again within the policy's recovery objective `return` for F-24. The
     API and the application must have no outage.
     """
-    evaluate(run("webhook-dead"), expect)
+    failure = chaos.measure("webhook-dead")
+    failure.expect_outages_within_objectives("api-read", "api-write")
+    failure.expect_passed("foreseen-by-SYS-23", "pod-create-refused", "pod-create-return")
 
 
 @control(
@@ -77,11 +78,12 @@ def test_failed_webhook_blocks_only_its_own_objects(run: Run, expect: Expect) ->
     source="F-25",
     set="complete",
 )
-def test_autoscalers_keep_replicas_without_metrics(run: Run, cluster: Cluster, expect: Expect) -> None:
+def test_autoscalers_keep_replicas_without_metrics(chaos: Chaos) -> None:
     """A small workload created for the run has an autoscaler on CPU; then the metrics API's server is scaled to zero.
     The workload must keep its replicas, and the autoscaler's ScalingActive condition must say why it does not scale. In
     a second experiment Prometheus is stopped, if one runs next to the cluster: no node, leader, endpoint or pod may
     change. In both, outages must stay within the policy's recovery objectives for F-25.
     """
-    for target in available_targets("F-25", cluster, expect):
-        evaluate(run("metrics-gone", target=target), expect)
+    for target in chaos.targets("metrics-gone"):
+        outage = chaos.measure("metrics-gone", target=target)
+        outage.expect_passed("unnoticed" if target == "prometheus" else "size-kept")

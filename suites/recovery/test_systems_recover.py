@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, Workloads, control
-from evenkeel.chaos.checks.evaluation import evaluate
-from evenkeel.chaos.faults.catalogue import fault
-from evenkeel.chaos.plugin import Run
+from evenkeel.testing import Chaos, Expect, Workloads, control
 
 
 @control(
@@ -18,14 +15,15 @@ from evenkeel.chaos.plugin import Run
     source="F-27",
     set="complete",
 )
-def test_leader_kill_causes_a_failover(run: Run, workloads: Workloads, expect: Expect) -> None:
+def test_leader_kill_causes_a_failover(chaos: Chaos, workloads: Workloads, expect: Expect) -> None:
     """For each system that is installed as by `evenkeel lab add`, the leader's pod is killed without a grace period.
     Another member, or the recreated pod, must become the leader. Within the policy's recovery objectives for F-27, the
     system must serve its own clients and all members must be Ready again. If the system's client library is installed,
     no write that was acknowledged meanwhile may be lost.
     """
-    for system in _installed_systems(workloads, expect):
-        evaluate(run("leader-kill", target=system), expect)
+    for system in _installed_systems(chaos, workloads, expect):
+        kill = chaos.measure("leader-kill", target=system)
+        kill.expect_passed("takeover", "replacement-ready")
 
 
 @control(
@@ -39,20 +37,23 @@ def test_leader_kill_causes_a_failover(run: Run, workloads: Workloads, expect: E
     source="F-46, F-47, F-48",
     set="complete",
 )
-def test_system_survives_node_failure_and_loss_of_all_members(run: Run, workloads: Workloads, expect: Expect) -> None:
+def test_system_survives_node_failure_and_loss_of_all_members(
+    chaos: Chaos, workloads: Workloads, expect: Expect
+) -> None:
     """For each system that is installed as by `evenkeel lab add`, the leader's node loses power, then the leader's node
     is cut off from the network, and then all members are killed at once. Each time the system must serve again, and its
     members must be Ready, within the policy's recovery objectives for F-46, F-47 and F-48. If the system's client
     library is installed, no write that was acknowledged meanwhile may be lost.
     """
-    for system in _installed_systems(workloads, expect):
-        for experiment in ("leader-power-cut", "leader-cut-off", "members-kill"):
-            evaluate(run(experiment, target=system), expect)
+    for system in _installed_systems(chaos, workloads, expect):
+        for fault in ("leader-power-cut", "leader-cut-off", "members-kill"):
+            failure = chaos.measure(fault, target=system)
+            failure.expect_passed("replacement-ready" if fault == "members-kill" else "members-return")
 
 
-def _installed_systems(workloads: Workloads, expect: Expect) -> list[str]:
+def _installed_systems(chaos: Chaos, workloads: Workloads, expect: Expect) -> list[str]:
     labels = {workload.pod_labels.get("app.kubernetes.io/name") for workload in workloads.replicated_nonzero()}
-    installed = [system for system in fault("F-27").targets if system in labels]
+    installed = [system for system in chaos.targets("leader-kill") if system in labels]
     if not installed:
         expect.not_applicable(
             "none of the stateful systems that Evenkeel can test runs in this cluster: "

@@ -38,4 +38,4 @@ def test_a_report_names_the_probe(run: Run, render: Callable[[Run], str], probe:
 @pytest.mark.parametrize(("unprobed", "verdict"), [([], "pass"), (["shop/db"], "unknown")])
 def test_a_control_does_not_pass_an_application_that_was_not_probed(unprobed: list[str], verdict: str) -> None:
     result = experiment("TCP connect", functional=False, unprobed=unprobed)
-    assert evaluate_recovery("REC-01", lambda *_, **__: result, profile.load("lab")).verdict == verdict
+    assert evaluate_recovery("REC-08", lambda *_, **__: result, profile.load("lab")).verdict == verdict

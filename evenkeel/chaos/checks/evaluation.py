@@ -6,9 +6,10 @@ from collections.abc import Iterator, Sequence
 
 from evenkeel.audit.expect import Expect
 from evenkeel.base.result.probe_summary import describe_probes
+from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.chaos.checks import audits, coupled_restarts
-from evenkeel.chaos.faults.catalogue import fault
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
 from evenkeel.kube.clusters.cluster import Cluster
 
 RUN_WIDE_CHECKS = (audits.CHECK_NAME, coupled_restarts.CHECK_NAME)
@@ -19,7 +20,15 @@ def evaluate(result: Result, expect: Expect) -> None:
     """Expect every target to meet its recovery objective, and every check of the fault to pass.
 
     An experiment with the verdict `unknown` adds a single uncertain finding, so that other experiments still count.
+
+    Raises:
+        NotApplicable: The cluster does not support the fault.
+        VerdictUnknown: The fault can't be confined to the run's namespace.
     """
+    if result.verdict == NOT_APPLICABLE:
+        expect.not_applicable(result.reason)
+    if result.reason_code is ReasonCode.NEEDS_CLUSTER:
+        expect.unknown(f"{result.name}: {result.reason}", result.reason_code)
     if result.verdict == UNKNOWN:
         expect.uncertain(f"Experiment {result.name}", result.reason)
         return
@@ -34,13 +43,6 @@ def evaluate(result: Result, expect: Expect) -> None:
             _evaluate_check(result, check, expect)
     if result.verdict == FAIL and result.healthy is None:
         expect(f"Experiment {result.name}", False, result.reason)
-
-
-def evaluate_application(result: Result, expect: Expect) -> None:
-    """Evaluate like `evaluate`, and add an uncertain finding for each application that was not probed."""
-    evaluate(result, expect)
-    for name in result.unprobed:
-        expect.uncertain(name, f"was not probed during {result.name}: give it a Service, or pass --app-url")
 
 
 def evaluate_across_experiments(experiments: Sequence[Result], name: str, expect: Expect) -> None:
@@ -69,13 +71,12 @@ def _expect_verdict(subject: str, verdict: Verdict, message: str, expect: Expect
         expect(subject, verdict != FAIL, message)
 
 
-def available_targets(fault_id: str, cluster: Cluster, expect: Expect) -> Iterator[str]:
+def available_targets(fault: Fault, cluster: Cluster, expect: Expect) -> Iterator[str]:
     """Yield the fault's targets that this cluster supports, and add a note to the report for each of the others."""
-    definition = fault(fault_id)
-    for target in definition.targets:
-        missing = definition.requirements.target_capabilities.get(target, frozenset()) - cluster.capabilities
+    for target in fault.targets:
+        missing = fault.requirements.target_capabilities.get(target, frozenset()) - cluster.capabilities
         if missing:
             reasons = "; ".join(cluster.unsupported_reason(capability) for capability in sorted(missing))
-            expect.note(f"fault {fault_id} was not run with target {target}: {reasons}")
+            expect.note(f"fault {fault.id} was not run with target {target}: {reasons}")
         else:
             yield target

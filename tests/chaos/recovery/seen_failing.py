@@ -6,8 +6,11 @@ recorded/, in the same folders as experiments/, and evaluated again by the curre
 
 from __future__ import annotations
 
+import copy
 import importlib
-from collections.abc import Callable, Iterator, Mapping, Sequence
+import inspect
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -15,13 +18,15 @@ from typing import Any
 import msgspec
 import pytest
 
+from evenkeel import testing
 from evenkeel.audit import catalogue, verdict
-from evenkeel.audit.expect import NotApplicable
+from evenkeel.audit.expect import Expect
 from evenkeel.audit.verdict import Outcome
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile
-from evenkeel.chaos.result import NOT_APPLICABLE, Result
-from evenkeel.kube.clusters.cluster import Capability
+from evenkeel.chaos.checks.evaluation import evaluate
+from evenkeel.chaos.experiment.runner import find_experiment
+from evenkeel.chaos.result import Result
 from evenkeel.kube.snapshot.snapshot import Snapshot
 
 HERE = Path(__file__).parent
@@ -31,8 +36,21 @@ MARK = "seen_failing"
 
 Run = Callable[..., Result]
 
-CAPABLE_CLUSTER = SimpleNamespace(capabilities=frozenset(Capability), unsupported_reason=lambda _: "")
-"""A fake cluster with every capability, so that controls select all their targets."""
+
+@dataclass
+class ReplayedChaos:
+    """Stands in for the fixture `chaos` outside pytest, on a cluster that supports every target."""
+
+    run: Run
+    expect: Expect
+
+    def measure(self, fault: str, *, target: str = "") -> testing.Outcome:
+        result = self.run(fault, target)
+        evaluate(result, self.expect)
+        return testing.Outcome(result, self.expect)
+
+    def targets(self, fault: str) -> Iterator[str]:
+        return iter(find_experiment(fault)[1].targets)
 
 
 class Recording(msgspec.Struct, kw_only=True):
@@ -75,20 +93,21 @@ def evaluate_recovery(
     `before` and `workloads` provide the control's `experiments` and `workloads` fixtures.
     """
 
-    def measured(name: str, target: str = "") -> Result:
-        result = run(name, target)
-        if result.verdict == NOT_APPLICABLE:
-            raise NotApplicable(result.reason)
-        return result
+    original = catalogue.all_controls()[control]
 
-    arguments: Mapping[str, Any] = {
-        "run": measured,
-        "profile": profile,
-        "experiments": list(before),
-        "cluster": CAPABLE_CLUSTER,
-        "workloads": SimpleNamespace(replicated_nonzero=lambda: workloads),
-    }
-    return verdict.evaluate_control(catalogue.all_controls()[control], Snapshot({}, source="live"), arguments)
+    def with_fixtures(expect: Expect) -> None:
+        fixtures = {
+            "chaos": ReplayedChaos(run, expect),
+            "expect": expect,
+            "profile": profile,
+            "experiments": list(before),
+            "workloads": SimpleNamespace(replicated_nonzero=lambda: workloads),
+        }
+        original.function(**{name: fixtures[name] for name in inspect.signature(original.function).parameters})
+
+    replayed = copy.copy(original)
+    replayed.function = with_fixtures
+    return verdict.evaluate_control(replayed, Snapshot({}, source="live"), {})
 
 
 def evaluate_recording(recording: Recording) -> Outcome:

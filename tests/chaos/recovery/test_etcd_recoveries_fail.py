@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from evenkeel.base import profile as profiles
 from evenkeel.chaos.result import Check, Result, Target
-from tests.chaos.recovery.seen_failing import evaluate_recovery, reasons
+from tests.chaos.recovery.seen_failing import evaluate_recovery, reasons, recordings
 
 CONTROLS = {
     "REC-13": "F-13",
@@ -44,9 +45,14 @@ def verdict_of(control: str, result: Result) -> tuple[str, str]:
 
 
 @each
-def test_control_passes_when_every_check_passes(control: str) -> None:
-    kept = Check(name="acknowledged-writes", verdict="pass", message="all are there")
-    assert verdict_of(control, measured(control, kept))[0] == "pass"
+def test_control_passes_only_when_the_named_checks_were_made_and_all_pass(control: str) -> None:
+    (result,) = next(recording.results for recording in recordings().values() if recording.control == control)
+    result.verdict = "pass"
+    result.targets = [replace(target, verdict="pass") for target in result.targets]
+    result.checks = [replace(check, verdict="pass") for check in result.checks]
+    assert verdict_of(control, result)[0] == "pass"
+    assert verdict_of(control, replace(result, checks=[]))[0] == "unknown"
+    assert verdict_of(control, replace(result, checks=[*result.checks, replace(LOST, name="unnamed")]))[0] == "fail"
 
 
 @each

@@ -26,6 +26,11 @@ def test_a_recorded_run_with_a_broken_set_up_still_fails_for_its_reason(recordin
 
 
 @pytest.mark.parametrize("recording", RECORDINGS.values(), ids=RECORDINGS)
+def test_a_control_names_only_what_its_faults_measure(recording: Recording) -> None:
+    assert [doubt.object for doubt in evaluate_recording(recording).doubts if "was not measured" in doubt.message] == []
+
+
+@pytest.mark.parametrize("recording", RECORDINGS.values(), ids=RECORDINGS)
 def test_recording_documents_how_it_was_made(recording: Recording) -> None:
     assert recording.made
     assert recording.cluster

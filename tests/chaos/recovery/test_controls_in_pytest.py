@@ -1,0 +1,88 @@
+"""Controls inject their faults through the fixture `chaos`, also in a project that has fixtures of the same names."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.result import PASS, Check, Result, Target
+from evenkeel.testing import Outcome
+
+PROJECT = """
+import pathlib, signal, pytest
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.faults import experiment
+from evenkeel.chaos.result import Result
+
+experiment.FOLDER = pathlib.Path("experiments").absolute()
+
+@pytest.fixture
+def chaos():
+    raise RuntimeError
+
+@pytest.fixture
+def audits():
+    raise RuntimeError
+"""
+INTERRUPTED = """
+def ends_in_order(name, *_):
+    signal.signal(signal.SIGINT, lambda *_: None)
+    signal.raise_signal(signal.SIGINT)
+    return Result(name=name, verdict="pass", injected="2026-01-01T00:00:00.000Z")
+
+runner.run = ends_in_order
+"""
+
+
+def run_controls(controls: str, conftest: str, settings: Settings, folder: Path) -> dict[str, Any]:
+    (folder / "project.py").write_text(conftest)
+    (folder / "policy.yaml").write_text(
+        "extends: lab\ninside: []\nbudgets: {F-01: {app: 9, api-read: 9, api-write: 9}}"
+    )
+    command = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "-pevenkeel.plugin", "-pproject"]
+    command += ["--evenkeel", f"--kubeconfig={settings.kubeconfig}", "--context=fake", "--allow-disruption"]
+    command += ["--policy=policy.yaml", f"--app-url={settings.app_url}", f"--controls={controls}", "--run-dir=out"]
+    subprocess.run(command, cwd=folder, check=False)
+    return dict(json.loads((folder / "out/run.json").read_text()))
+
+
+@pytest.mark.integration(waits=True)
+def test_the_fault_of_a_control_is_audited_and_reaches_the_last_controls(settings: Settings, tmp_path: Path) -> None:
+    run = run_controls("REC-01,REC-04,REC-41", PROJECT, settings, tmp_path)
+    verdicts = {control["id"]: control["verdict"] for control in run["controls"]}
+    assert verdicts == {"REC-01": "pass", "REC-04": "not-applicable", "REC-41": "pass"}
+    assert run["controls"][0]["checked"]
+    assert "audits" in [check["name"] for check in run["experiments"][0]["checks"]]
+
+
+@pytest.mark.integration(waits=True)
+def test_an_interrupted_experiment_is_reported_and_no_other_starts(settings: Settings, tmp_path: Path) -> None:
+    run = run_controls("REC-43,REC-44", PROJECT + INTERRUPTED, settings, tmp_path)
+    assert (run["state"], [experiment["name"] for experiment in run["experiments"]]) == ("interrupted", ["surplus-pod"])
+    assert {control["verdict"] for control in run["controls"]} == {"unknown"}
+
+
+@pytest.mark.parametrize(
+    "expectation",
+    [
+        lambda outcome: outcome.expect_passed("takeover"),
+        lambda outcome: outcome.expect_passed("informational"),
+        lambda outcome: outcome.expect_outages_within_objectives("dns"),
+        Outcome.expect_recovery_in_prometheus,
+        Outcome.expect_no_failed_requests,
+    ],
+)
+def test_an_unmet_expectation_fails_a_test_that_is_no_control(expectation: Any) -> None:
+    app = Target(name="app", kind="app", verdict=PASS, budget_s=1, requests=100, failed=1)
+    checks = [Check(name="restart", verdict=PASS), Check(name="informational", verdict=PASS, affects_verdict=False)]
+    outcome = Outcome(Result(name="container-kill", verdict=PASS, targets=[app], checks=checks))
+    outcome.expect_passed("restart")
+    outcome.expect_outages_within_objectives("app")
+    with pytest.raises(pytest.fail.Exception):
+        expectation(outcome)
