@@ -20,7 +20,6 @@ PARTS = (
     "evenkeel.audit.plugin",
     "evenkeel.audit.matrix_plugin",
     "evenkeel.chaos.plugin",
-    "evenkeel.chaos.load.plugin",
     "evenkeel.control_plugin",
     "evenkeel.report.recorder",
 )

@@ -17,12 +17,25 @@ from collections.abc import Iterator
 
 import pytest
 
+from evenkeel.audit.expect import NotApplicable
 from evenkeel.audit.fixtures import Expect, Workloads, control
 from evenkeel.testing.api import Chaos
 from evenkeel.testing.fault_block import FaultBlock
+from evenkeel.testing.load_outcome import LoadOutcome
 from evenkeel.testing.outcome import Outcome, RequestStats
 
-__all__ = ["Chaos", "Expect", "FaultBlock", "Outcome", "RequestStats", "Workloads", "chaos", "control"]
+__all__ = [
+    "Chaos",
+    "Expect",
+    "FaultBlock",
+    "LoadOutcome",
+    "NotApplicable",
+    "Outcome",
+    "RequestStats",
+    "Workloads",
+    "chaos",
+    "control",
+]
 
 pytest_plugins = ["evenkeel.guest"]
 

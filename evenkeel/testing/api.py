@@ -30,8 +30,9 @@ from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.rest import Rest
-from evenkeel.testing import controls
+from evenkeel.testing import controls, load_outcome
 from evenkeel.testing.fault_block import FaultBlock, entered
+from evenkeel.testing.load_outcome import LoadOutcome
 from evenkeel.testing.outcome import Outcome
 
 ZONE_FAULT = "F-09"
@@ -170,6 +171,23 @@ class Chaos:
         """Yield the targets of a fault that this cluster supports. A control's report names the others."""
         expect = controls.collector(self._request) or Expect()
         return evaluation.available_targets(runner.find_experiment(fault)[1], self._settings.open_cluster(), expect)
+
+    def load_test(self, name: str, *, variant: str = "", rates: tuple[float, float] | None = None) -> LoadOutcome:
+        """Run one of Evenkeel's load tests, which deploys a service, sends Locust's traffic to it, and removes it.
+
+        In a control, each missed objective becomes a finding. Any other test fails unless the verdict is `pass`.
+
+        Args:
+            name: A name from `evenkeel explain load`.
+            variant: One of its variants. The variant `own` of `autoscaling` loads `--app` at `--app-url` instead.
+            rates: For `autoscaling`, the requests a second outside the peak and during it.
+
+        Raises:
+            NotApplicable: In a control, the cluster lacks something that the load test needs.
+        """
+        __tracebackhide__ = True
+        self._before_fault()
+        return load_outcome.run(self._request, name, variant, rates, self._settings)
 
     def _survived(self, fault: str, target: str, settings: Settings) -> Outcome:
         __tracebackhide__ = True

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.expect import NotApplicable
-from evenkeel.audit.fixtures import Expect, control
-from evenkeel.chaos.load.plugin import Load
+from evenkeel.testing import Chaos, Expect, NotApplicable, control
+
+BASE_RATE = 1  # CPU-heavy requests a second, before and after the peak
+PEAK_RATE = 10
 
 
 @control(
@@ -16,14 +17,17 @@ from evenkeel.chaos.load.plugin import Load
     remedy="Set CPU requests on every container, run the metrics API, use scaleUp without a stabilization window, and "
     "set maxReplicas high enough for the peak. Keep free capacity on the nodes.",
 )
-def test_service_scales_up_under_load(load: Load) -> None:
+def test_service_scales_up_under_load(chaos: Chaos) -> None:
     """A service created for the run has an autoscaler on CPU; locust sends it many times as many requests as before.
     The times until the autoscaler reacts, until the first new pod and until enough pods are Ready, and until p95 stays
     within its target for the rest of the peak must be within what the cluster's settings add up to, or the policy's
     limits for ELA-01. Requests are sent on schedule however slow the service is, and none may fail. If a Prometheus has
     the pods' readiness, it must show more Ready pods too.
     """
-    load("autoscaling", "ELA-01")
+    surge = chaos.load_test("autoscaling", rates=(BASE_RATE, PEAK_RATE))
+    surge.expect_within_objectives("decision", "first-pod-ready", "enough-pods", "overshoot")  # the autoscaler
+    surge.expect_within_objectives("latency-back", "error-ratio")  # Locust's requests
+    # "prometheus-up" counts too, on a cluster whose Prometheus has the pods' readiness.
 
 
 @control(
@@ -35,12 +39,15 @@ def test_service_scales_up_under_load(load: Load) -> None:
     remedy="Set a stabilization window in behavior.scaleDown that is longer than the usual changes in load; let pods "
     "become unready on SIGTERM and keep serving for some seconds.",
 )
-def test_service_scales_down_after_load(load: Load) -> None:
+def test_service_scales_down_after_load(chaos: Chaos) -> None:
     """This control uses the same run as ELA-01. After the load has ended, the service must be back at its minimum
     within its objective, but not before its stabilization window is over, and without scaling up again
     in between. No request may fail. If a Prometheus has the pods' readiness, it must show fewer Ready pods too.
     """
-    load("autoscaling", "ELA-02")
+    surge = chaos.load_test("autoscaling", rates=(BASE_RATE, PEAK_RATE))
+    surge.expect_within_objectives("window-kept", "shrunk", "turns")  # the autoscaler
+    surge.expect_within_objectives("error-ratio")  # Locust's requests
+    # "prometheus-down" counts too, on a cluster whose Prometheus has the pods' readiness.
 
 
 @control(
@@ -53,18 +60,20 @@ def test_service_scales_down_after_load(load: Load) -> None:
     "autoscaler's ScalingActive condition.",
     set="complete",
 )
-def test_services_scale_on_memory_and_custom_metrics(load: Load, expect: Expect) -> None:
+def test_services_scale_on_memory_and_custom_metrics(chaos: Chaos, expect: Expect) -> None:
     """In the first test a pod uses two and a half times its autoscaler's memory target (from the metrics API). In the
     second a gateway gets two and a half times the requests per second that one pod should handle (from Prometheus
     through KEDA; a lab without KEDA uses a stand-in, and the report says so). Each time a second pod must be Ready
     within 60 s by default, no request may fail, and only one pod may be left 60 s after the end.
     """
-    load("other-metrics", "ELA-03", "memory")
+    memory = chaos.load_test("other-metrics", variant="memory")
+    memory.expect_within_objectives("first-pod-ready", "shrunk")
     try:
-        load("other-metrics", "ELA-03", "external")
+        external = chaos.load_test("other-metrics", variant="external")
     except NotApplicable as reason:
         expect.note(f"{reason}: Evenkeel's own metrics adapter served the external metric instead")
-        load("other-metrics", "ELA-03", "stand-in")
+        external = chaos.load_test("other-metrics", variant="stand-in")
+    external.expect_within_objectives("first-pod-ready", "shrunk", "errors")
 
 
 @control(
@@ -75,12 +84,13 @@ def test_services_scale_on_memory_and_custom_metrics(load: Load, expect: Expect)
     remedy="Find what the pods share (a database, a lock, a node's CPU, a quota) and scale or split that.",
     set="complete",
 )
-def test_doubling_the_pods_nearly_doubles_throughput(load: Load) -> None:
+def test_doubling_the_pods_nearly_doubles_throughput(chaos: Chaos) -> None:
     """A service created for the run gets more requests than it can serve. Each of its pods has a small CPU limit, so
     that the machine is not the bottleneck. Successful requests per second with 2N pods, divided by those with N pods,
     must reach the policy's value for ELA-04 (`throughput-gain`, by default 1.6).
     """
-    load("twice-the-pods", "ELA-04")
+    doubling = chaos.load_test("twice-the-pods")
+    doubling.expect_within_objectives("saturated", "throughput-gain")
 
 
 @control(
@@ -92,11 +102,12 @@ def test_doubling_the_pods_nearly_doubles_throughput(load: Load) -> None:
     "until no more requests arrive (a preStop sleep is enough).",
     set="complete",
 )
-def test_manual_scaling_loses_no_request(load: Load) -> None:
+def test_manual_scaling_loses_no_request(chaos: Chaos) -> None:
     """A service created for the run is scaled from 2 to 5 replicas and back while locust sends 100 requests a second,
     each on a connection of its own. Errors must stay within the policy's limit for ELA-05, by default 0.
     """
-    load("manual-scaling", "ELA-05")
+    scaling = chaos.load_test("manual-scaling")
+    scaling.expect_within_objectives("scaled-to", "errors")
 
 
 @control(
@@ -109,12 +120,13 @@ def test_manual_scaling_loses_no_request(load: Load) -> None:
     "Scale on requests counted at the gateway, since a service without pods can't count them.",
     set="complete",
 )
-def test_service_scales_from_zero_on_the_first_request(load: Load) -> None:
+def test_service_scales_from_zero_on_the_first_request(chaos: Chaos) -> None:
     """KEDA scales a service to zero, based on the requests per second that its gateway reports to Prometheus. Then
     locust sends requests. None may fail, the first one must be served within 15 s by default, and the service must be
     back at zero within 60 s. The control is not applicable without KEDA, if it can't be installed for the run.
     """
-    load("scale-to-zero", "ELA-07")
+    wake_up = chaos.load_test("scale-to-zero")
+    wake_up.expect_within_objectives("lost", "cold-start", "back-to-zero")
 
 
 @control(
@@ -126,9 +138,10 @@ def test_service_scales_from_zero_on_the_first_request(load: Load) -> None:
     "that is below its maximum and its quota. Keep spare capacity if a new node takes too long.",
     set="complete",
 )
-def test_unschedulable_pods_trigger_a_new_node(load: Load) -> None:
+def test_unschedulable_pods_trigger_a_new_node(chaos: Chaos) -> None:
     """Pods that request more than half of a node are created, one more than there are nodes, so that at least one stays
     Pending. A new node must be added, and every pod must be Ready within 300 s by default. The control is not
     applicable without a known node autoscaler (Karpenter's API, cluster-autoscaler's status).
     """
-    load("node-scaling", "ELA-09")
+    growth = chaos.load_test("node-scaling")
+    growth.expect_within_objectives("nodes-added", "pod-ready")

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import control
-from evenkeel.chaos.load.plugin import Load
+from evenkeel.testing import Chaos, control
 
 
 @control(
@@ -16,14 +15,15 @@ from evenkeel.chaos.load.plugin import Load
     source="F-26",
     set="complete",
 )
-def test_rolling_update_loses_no_request(load: Load) -> None:
+def test_rolling_update_loses_no_request(chaos: Chaos) -> None:
     """At 100 requests per second, a service created for the run is updated, restarted, updated again during an update,
     and updated to an image that doesn't exist and to a version that never becomes Ready; the bad updates are rolled
     back. Errors must stay within the policy's limit for ELA-06, by default 0. At any time at least as many pods must
     be Ready as maxUnavailable requires, and no more may exist than maxSurge allows. No pod of a bad version may get
     traffic.
     """
-    load("rolling-update", "ELA-06")
+    updates = chaos.load_test("rolling-update")
+    updates.expect_within_objectives("errors", "least-ready", "most-pods", "kept-out")
 
 
 @control(
@@ -37,14 +37,15 @@ def test_rolling_update_loses_no_request(load: Load) -> None:
     "functions.",
     set="complete",
 )
-def test_overload_is_shed_and_core_requests_are_served(load: Load) -> None:
+def test_overload_is_shed_and_core_requests_are_served(chaos: Chaos) -> None:
     """A gateway (HAProxy) stands in front of a service of two pods. Locust sends six times as many bulk requests as it
     can handle, requests to a function that always fails, and core requests at their usual rate. By default 99 % of the
     refusals (429 or 503) must come within 50 ms, and every request must get a response. 99 % of the core requests must
     be served within 0.3 s, and none may fail. Every pod must stay Ready without a restart, and half of the requests to
     the failing function must be stopped at the gateway. The result is unknown if nothing was refused.
     """
-    load("overload", "ELA-08", "haproxy")
+    overload = chaos.load_test("overload", variant="haproxy")
+    overload.expect_within_objectives("refusal", "core", "core-failed", "upstream-ready", "broken-circuit")
 
 
 @control(
@@ -57,13 +58,14 @@ def test_overload_is_shed_and_core_requests_are_served(load: Load) -> None:
     "replicated store. Let clients and gateways retry only requests with such a key.",
     set="complete",
 )
-def test_retried_operations_are_idempotent(load: Load) -> None:
+def test_retried_operations_are_idempotent(chaos: Chaos) -> None:
     """Clients place orders through a gateway and a Service, each with its own key, and retry until they get a response.
     Meanwhile pods of the service and of the gateway are killed and, where that is possible, a node loses power.
     Afterwards the store is read: no acknowledged order may be missing, no key may exist twice, and no client may have
     given up. The result is unknown if there was no retry.
     """
-    load("retries", "ELA-10")
+    orders = chaos.load_test("retries")
+    orders.expect_within_objectives("lost", "doubled", "given-up")
 
 
 @control(
@@ -75,8 +77,9 @@ def test_retried_operations_are_idempotent(load: Load) -> None:
     "templates.",
     set="complete",
 )
-def test_services_scale_and_update_independently(load: Load) -> None:
+def test_services_scale_and_update_independently(chaos: Chaos) -> None:
     """Two services are created for the run. One is scaled up, updated and scaled down again under load. The other's
     Deployment must keep its generation and its pods, and lose no request.
     """
-    load("apart", "ELA-11")
+    changes = chaos.load_test("apart")
+    changes.expect_within_objectives("neighbour-versions", "neighbour-pods", "neighbour-errors")

@@ -25,7 +25,7 @@ from evenkeel.chaos.load.load_block import LoadBlock
 from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import Sampler, Workload, sample_workload
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
-from evenkeel.chaos.load.traffic import LocustProcess, Traffic, stop_traffic
+from evenkeel.chaos.load.traffic import LocustProcess, Rates, Traffic, stop_traffic
 from evenkeel.chaos.safety.interrupt import Interrupted
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
@@ -74,6 +74,7 @@ class LoadContext:
     namespace: str
     variant: str
     record_directory: Path  # where locust writes
+    rates: Rates | None = None  # instead of the scenario's own
     marks: list[TimelineMark] = field(default_factory=list)
     values: dict[str, float] = field(default_factory=dict)
     scaling: ScalingSettings = field(default_factory=ScalingSettings)

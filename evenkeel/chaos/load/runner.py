@@ -33,7 +33,7 @@ from evenkeel.chaos.load.operations import LedgerError
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, LoadScenario
 from evenkeel.chaos.load.series import to_series
-from evenkeel.chaos.load.traffic import TrafficError
+from evenkeel.chaos.load.traffic import Rates, TrafficError
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, UNKNOWN, timestamp
 from evenkeel.chaos.safety import preflight, run_namespace, safety_session
 from evenkeel.chaos.safety.guard import GuardError
@@ -68,28 +68,32 @@ DEPLOY_PERMISSIONS = (
 )
 
 
-def run(name_or_control: str, settings: Settings, variant: str = "") -> Result:
+def run(name_or_control: str, settings: Settings, variant: str = "", rates: Rates | None = None) -> Result:
     """Run a load test, and once more if it has no verdict because other work starved the machine.
 
     Raises:
-        UsageError: The test or its variant is unknown, or disruption is not permitted.
+        UsageError: The test or its variant is unknown, it can't use `rates`, or disruption is not permitted.
         ClusterError: The cluster can't be reached.
         ValueError: The profile, the locustfile or an objective is invalid.
     """
-    first, starved = _attempt(name_or_control, settings, variant)
+    first, starved = _attempt(name_or_control, settings, variant, rates)
     if not starved:
         return first
     progress.report("the machine was starved; trying once more")
-    second, _ = _attempt(name_or_control, settings, variant)
+    second, _ = _attempt(name_or_control, settings, variant, rates)
     return msgspec.structs.replace(second, repeated=True, reason=f"{second.reason} (first attempt: {first.reason})")
 
 
-def _attempt(name_or_control: str, settings: Settings, variant: str) -> tuple[Result, bool]:
+def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rates | None) -> tuple[Result, bool]:
     """Run a load test once. Return its result, and whether starvation prevented a verdict."""
     scenario = catalogue.find_scenario(name_or_control)
     variant = variant or next(iter(scenario.variants))
     if variant not in scenario.variants:
         raise UsageError(f"{scenario.name}: unknown variant {variant!r}; choose from {', '.join(scenario.variants)}")
+    if rates is not None and not scenario.accepts_rates:
+        raise UsageError(f"{scenario.name} chooses its own request rates; leave `rates` out")
+    if rates is not None and not 0 < rates[0] < rates[1]:
+        raise UsageError(f"{scenario.name}: rates={rates} has no peak; give a positive rate and then a higher one")
     if not settings.allow_disruption:
         raise UsageError(
             "a load test sends traffic to the cluster and changes its objects: permit it with --allow-disruption"
@@ -119,6 +123,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str) -> tuple[Re
     cpu_usage = [cluster.cpu_usage()]
     try:
         with _load_context(cluster, settings, profile, variant) as context:
+            context.rates = rates
             result.target = (
                 settings.app if variant == OWN_SERVICE_VARIANT else f"{context.namespace}/{SERVICE_UNDER_TEST}"
             )
@@ -210,6 +215,7 @@ def _load_context(cluster: Cluster, settings: Settings, profile: Profile, varian
     namespace = f"{NAMESPACE_PREFIX}{secrets.token_hex(3)}"
     safety = safety_session.for_cluster(cluster)
     safety.guard.begin()
+    earlier_entries = frozenset(entry.id for entry in safety.journal.entries())  # such as an enclosing fault
     try:
         safety.acquire_lease(rest)
         base_directory = Path(settings.run_directory).absolute() if settings.run_directory else state_directory()
@@ -226,7 +232,7 @@ def _load_context(cluster: Cluster, settings: Settings, profile: Profile, varian
             rest.post("/api/v1/namespaces", {"metadata": {"name": namespace, "labels": labels}})
         yield context
     finally:
-        cleanup = safety.clean_up(CLEANUP_TIMEOUT_S)
+        cleanup = safety.clean_up(CLEANUP_TIMEOUT_S, keep=earlier_entries)
     if cleanup.failed:
         raise RollbackError(
             f"the load test's changes were not undone: {'; '.join(cleanup.failed)}; run `evenkeel cluster heal`"

@@ -28,6 +28,7 @@ class LoadScenario(ABC):
     controls: ClassVar[tuple[str, ...]]
     variants: ClassVar[Mapping[str, str]]  # descriptions by variant name; the first is the default
     estimated_duration_s: ClassVar[int]  # the approximate duration, for `evenkeel explain load`
+    accepts_rates: ClassVar[bool] = False  # whether `run` uses those of its context
 
     @abstractmethod
     def run(self, context: LoadContext) -> None:

@@ -34,6 +34,8 @@ MAX_DURATION_S = 900.0
 MAX_RATE = 2000.0
 START_TIMEOUT_S = 90.0  # it imports for two seconds on an idle machine
 
+Rates = tuple[float, float]  # requests a second, outside the peak and during it
+
 
 class TrafficError(Exception):
     """The traffic was refused, or Locust did not start."""

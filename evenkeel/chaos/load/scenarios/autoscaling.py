@@ -52,10 +52,14 @@ class Autoscaling(LoadScenario):
         "hasty": "an autoscaler without a stabilization window under a load that rises and falls",
     }
     estimated_duration_s = 175
+    accepts_rates = True
 
     def run(self, context: LoadContext) -> None:
         own_service = context.variant == OWN_SERVICE_VARIANT
         subject, traffic = _watch_own_service(context) if own_service else _deploy_service(context)
+        if context.rates is not None:
+            base, peak = context.rates
+            traffic = replace(traffic, base=float(base), peak=float(peak))
         context.values["hold_s"] = traffic.hold
         locust = context.start_traffic(subject.deployment, traffic)
         context.wait(

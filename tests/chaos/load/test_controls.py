@@ -1,0 +1,70 @@
+"""The elasticity controls judge load tests that were recorded on the lab."""
+
+from __future__ import annotations
+
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+
+from evenkeel.audit.catalogue import all_controls
+from evenkeel.audit.expect import Expect
+from evenkeel.audit.plugin import CONTROL_KEY
+from evenkeel.base import profile
+from evenkeel.base.result.loads import Load
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.load import catalogue, runner
+from evenkeel.chaos.result import UNKNOWN
+from evenkeel.testing import Chaos
+from tests.chaos.load.test_evaluation import load_recording
+
+
+def replay(recording: str, monkeypatch: pytest.MonkeyPatch) -> Mock:
+    def run(name: str, *_: object) -> Load:
+        started = Load(name=name, verdict=UNKNOWN)
+        return runner.complete_result(
+            started, catalogue.find_scenario(name), load_recording(recording), profile.load("lab")
+        )
+
+    monkeypatch.setattr(runner, "run", replayed := Mock(side_effect=run))
+    return replayed
+
+
+def new_request() -> Any:
+    return Mock(node=Mock(stash={}, user_properties=[]), config=Mock(stash={}))
+
+
+def evaluate(control_id: str, request: Any) -> Expect:
+    control = request.node.stash[CONTROL_KEY] = all_controls()[control_id]
+    expect = request.getfixturevalue.return_value = Expect()
+    control.function(Chaos(Settings(), request))
+    return expect
+
+
+@pytest.mark.parametrize("name", ["autoscaling", "apart", "manual-scaling", "rolling-update", "twice-the-pods"])
+def test_the_controls_of_a_load_test_pass_on_one_shared_run(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    run, request = replay(name, monkeypatch), new_request()
+    for control in catalogue.find_scenario(name).controls:
+        expect = evaluate(control, request)
+        assert (expect.findings, expect.unknown_reasons, bool(expect.checked_counts)) == ([], [], True)
+    assert run.call_count == 1
+
+
+def test_lost_requests_are_a_finding_of_a_control_and_fail_any_other_test(monkeypatch: pytest.MonkeyPatch) -> None:
+    replay("manual-scaling-careless", monkeypatch)
+    assert [each.object for each in evaluate("ELA-05", new_request()).findings] == ["Load test manual-scaling, errors"]
+    with pytest.raises(pytest.fail.Exception):
+        Chaos(Settings(), new_request()).load_test("manual-scaling")
+
+
+def test_a_figure_without_an_objective_meets_no_expectation(monkeypatch: pytest.MonkeyPatch) -> None:
+    replay("apart", monkeypatch)
+    outcome = Chaos(Settings(), new_request()).load_test("apart")
+    with pytest.raises(pytest.fail.Exception):
+        outcome.expect_within_objectives("neighbour-p99")
+
+
+@pytest.mark.parametrize(("name", "rates"), [("apart", (1, 10)), ("autoscaling", (10, 1))])
+def test_rates_that_cannot_be_used_are_refused(name: str, rates: tuple[float, float]) -> None:
+    with pytest.raises(catalogue.UsageError, match="rates"):
+        runner.run(name, Settings(), rates=rates)
