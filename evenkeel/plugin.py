@@ -20,9 +20,9 @@ PARTS = (
     "evenkeel.audit.plugin",
     "evenkeel.audit.matrix_plugin",
     "evenkeel.chaos.plugin",
-    "evenkeel.chaos.load.plugin",
-    "evenkeel.report.recorder",
     "evenkeel.testing",
+    "evenkeel.control_plugin",
+    "evenkeel.report.recorder",
 )
 """The modules of the pytest plugins that `--evenkeel` loads."""
 

@@ -26,6 +26,8 @@ __all__ = [
     "FaultBlock",
     "Figures",
     "InstantSample",
+    "LoadOutcome",
+    "NotApplicable",
     "Outcome",
     "RequestStats",
     "Workload",
@@ -45,8 +47,10 @@ MODULES = {
     "InstantSample": "evenkeel.kube.prometheus.client",
     "Outcome": "evenkeel.testing.outcome",
     "RequestStats": "evenkeel.testing.outcome",
+    "LoadOutcome": "evenkeel.testing.load_outcome",
     "control": "evenkeel.audit.control",
     "Expect": "evenkeel.audit.expect",
+    "NotApplicable": "evenkeel.audit.expect",
     "Workloads": "evenkeel.kube.snapshot.views.workloads",
     "Workload": "evenkeel.kube.snapshot.views.workloads",
 }
@@ -54,12 +58,13 @@ MODULES = {
 
 if TYPE_CHECKING:
     from evenkeel.audit.control import control
-    from evenkeel.audit.expect import Expect
+    from evenkeel.audit.expect import Expect, NotApplicable
     from evenkeel.kube.prometheus.client import InstantSample
     from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
     from evenkeel.testing.api import Chaos
     from evenkeel.testing.clients import Client, Figures, Writes
     from evenkeel.testing.fault_block import FaultBlock
+    from evenkeel.testing.load_outcome import LoadOutcome
     from evenkeel.testing.outcome import Outcome, RequestStats
     from evenkeel.testing.waiting import eventually
 else:

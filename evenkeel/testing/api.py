@@ -13,9 +13,11 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.audit.expect import Expect
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.pytest_options import is_set, usable_flag
 from evenkeel.base.result.model import Experiment, Verdict
+from evenkeel.chaos.checks import evaluation
 from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.read_back import ReadBack
 from evenkeel.chaos.clients.functions.schedule import Schedule
@@ -34,13 +36,14 @@ from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.kubeconfig import contexts
 from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
-from evenkeel.testing import aiming
+from evenkeel.testing import aiming, controls, load_outcome
 from evenkeel.testing.block_record import BlockRecord
 from evenkeel.testing.clients import AnyClient, Client, FunctionClient, LocustClient, Writes, outage_over, running
 from evenkeel.testing.fault_block import FaultBlock, entered
+from evenkeel.testing.load_outcome import LoadOutcome
 from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
-from evenkeel.testing.running_test import RunningTest
+from evenkeel.testing.running_test import Request
 from evenkeel.testing.with_check import WithCheck
 
 _HEADLINES = {
@@ -56,7 +59,7 @@ class Chaos:
     def __init__(
         self,
         settings: Settings,
-        request: pytest.FixtureRequest | RunningTest,
+        request: Request,
         before_fault: Callable[[], None] = lambda: None,
     ) -> None:
         self._settings = settings
@@ -271,7 +274,56 @@ class Chaos:
             "locust_spawn_rate": spawn_rate,
             "max_outage_s": max_outage_s,
         }
-        settings = self._settings_with(must_survive=True, **arguments)
+        return self._survived(fault, target, self._settings_with(must_survive=True, **arguments))
+
+    def measure(self, fault: str, *, app: str | None = None, target: str = "") -> Outcome:
+        """Inject a fault under Evenkeel's own probes, wait for the recovery, roll it back, and judge it by the policy.
+
+        This is `assert_survives` for controls. The application's tier decides whether it must survive the fault. Each
+        missed objective and failed check becomes a finding, and a fault without a verdict makes the control `unknown`;
+        the control goes on in both cases. A fault that the cluster does not support ends it as not applicable. Any
+        other test fails unless the verdict is `pass`.
+
+        A fault that has no verdict because other work starved the machine is injected once more.
+
+        Args:
+            fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
+            target: One of the fault's targets, which are its variants.
+        """
+        __tracebackhide__ = True
+        self._before_fault()
+        settings = self._settings_with(app=app)
+        if (expect := controls.collector(self._request)) is None:
+            return self._survived(fault, target, settings)
+        result = controls.run_experiment(self._request, fault, target, settings)
+        evaluation.evaluate(result, expect)
+        return Outcome(result, expect)
+
+    def targets(self, fault: str) -> Iterator[str]:
+        """Yield the targets of a fault that this cluster supports. A control's report names the others."""
+        expect = controls.collector(self._request) or Expect()
+        return evaluation.available_targets(runner.find_experiment(fault)[1], self._settings.open_cluster(), expect)
+
+    def load_test(self, name: str, *, variant: str = "", rates: tuple[float, float] | None = None) -> LoadOutcome:
+        """Run one of Evenkeel's load tests, which deploys a service, sends Locust's traffic to it, and removes it.
+
+        In a control, each missed objective becomes a finding. Any other test fails unless the verdict is `pass`.
+
+        Args:
+            name: A name from `evenkeel explain load`.
+            variant: One of its variants. The variant `own` of `autoscaling` loads `--app` at `--app-url` instead.
+            rates: For `autoscaling`, the requests a second outside the peak and during it.
+
+        Raises:
+            NotApplicable: In a control, the cluster lacks something that the load test needs.
+        """
+        __tracebackhide__ = True
+        self._before_fault()
+        return load_outcome.run(self._request, name, variant, rates, self._settings)
+
+    def _survived(self, fault: str, target: str, settings: Settings) -> Outcome:
+        __tracebackhide__ = True
         result = self._run(fault, target, settings)
         if result.verdict != Verdict.PASS:
             subject = settings.app if isinstance(settings.app, str) else settings.app[0]

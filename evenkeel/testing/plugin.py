@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING
 import pytest
 
 from evenkeel.audit import pytest_options
-from evenkeel.base.wording import count
 from evenkeel.testing import marker
 from evenkeel.testing.running_test import ITEM_KEY, RunningTest
 
 if TYPE_CHECKING:
+    from evenkeel.chaos.context.settings import Settings
     from evenkeel.testing.api import Chaos
 
 _CHAOS_KEY: pytest.StashKey[Chaos] = pytest.StashKey()
@@ -26,24 +26,31 @@ def chaos(pytestconfig: pytest.Config) -> Iterator[Chaos]:
     if not pytestconfig.getoption("evenkeel_allow_disruption"):
         pytest.skip(f"it disrupts a cluster: {_how_to_permit(pytestconfig)}")
     _refuse_gevent()
-    from evenkeel.audit.plugin import get_session
     from evenkeel.chaos.experiment import runner
     from evenkeel.testing import cluster_setup
-    from evenkeel.testing.api import Chaos
-    from evenkeel.testing.reporting import Reporting
-
-    def before_fault() -> None:
-        _refuse_gevent()
-        get_session(pytestconfig).check_target()
 
     try:
         settings = cluster_setup.connect(pytestconfig)
     except pytest.UsageError as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
-    provided = pytestconfig.stash[_CHAOS_KEY] = Chaos(settings, RunningTest(pytestconfig), before_fault)
-    pytestconfig.pluginmanager.register(Reporting(provided, pytestconfig))
-    yield provided
+    yield chaos_of(pytestconfig, settings)
     runner.clean_up(settings)
+
+
+def chaos_of(config: pytest.Config, settings: Settings) -> Chaos:
+    """Return the run's only `Chaos`, which tests and controls share."""
+    from evenkeel.audit.plugin import get_session
+    from evenkeel.testing.api import Chaos
+    from evenkeel.testing.reporting import Reporting
+
+    def before_fault() -> None:
+        _refuse_gevent()
+        get_session(config).check_target()
+
+    if _CHAOS_KEY not in config.stash:
+        config.stash[_CHAOS_KEY] = Chaos(settings, RunningTest(config), before_fault)
+        config.pluginmanager.register(Reporting(config.stash[_CHAOS_KEY], config))
+    return config.stash[_CHAOS_KEY]
 
 
 def _how_to_permit(config: pytest.Config) -> str:
@@ -164,7 +171,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     """Say how many tests with `under_fault` ran without their fault."""
     reports = [*terminalreporter.stats.get("passed", ()), *terminalreporter.stats.get("failed", ())]
     if plain := sum(_NO_FAULT_PROPERTY in getattr(report, "user_properties", ()) for report in reports):
-        tests = f"{count(plain, 'test')} with {marker.NAME}"
+        tests = f"{plain} {'test' if plain == 1 else 'tests'} with {marker.NAME}"
         terminalreporter.write_line(f"No fault was injected for {tests}: {_how_to_permit(config)}", yellow=True)
 
 

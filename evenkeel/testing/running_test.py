@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any, cast
 
 import pytest
 
@@ -25,3 +26,10 @@ class RunningTest:
     def path(self) -> Path:
         """The test's file."""
         return self.node.path
+
+    def getfixturevalue(self, name: str) -> Any:
+        """Return the value of a fixture for the test."""
+        return cast(pytest.Function, self.node)._request.getfixturevalue(name)
+
+
+Request = pytest.FixtureRequest | RunningTest

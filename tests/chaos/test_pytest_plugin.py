@@ -51,7 +51,12 @@ Run = Callable[..., Session]
 
 @pytest.fixture
 def run(
-    api: FakeApi, state: Path, quick: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+    api: FakeApi,
+    state: Path,
+    quick: Path,
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capfd: pytest.CaptureFixture[str],
 ) -> Run:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("KUBECONFIG", str(api.kubeconfig(tmp_path)))
@@ -80,7 +85,9 @@ def test_a_failure_after_the_block_explains_itself_in_every_report(run: Run, api
     events = [{"involvedObject": {}, "reason": "LongAgo", "lastTimestamp": "2020-01-01T00:00:00Z"}]
     api.objects["/api/v1/namespaces/reference/events"] = {"items": events}
     killing = {"involvedObject": {"kind": "Pod", "name": "web-0"}, "reason": "Killing", "message": "token=hunter2"}
-    api.before_request[f"DELETE {PODS}/web-0"] = lambda: events.append(killing | {"eventTime": datetime.now(UTC).isoformat()})
+    api.before_request[f"DELETE {PODS}/web-0"] = lambda: events.append(
+        killing | {"eventTime": datetime.now(UTC).isoformat()}
+    )
     api.objects[f"{PODS}/web-1"]["spec"]["containers"] = [{"name": "web"}]
     api.kubelet = SimpleNamespace(log=lambda *_: (200, "<started>\n" * 400 + "password: hunter2\nlast words"))
     api.app_outage_s = 1.0
@@ -100,7 +107,10 @@ def test_it(chaos):
     html = Path("out/report.html").read_text()
     allure = "".join(file.read_text() for file in Path("allure").iterdir())
     for text in (html, allure, session.output):
-        assert {word for word in ("Killing", "last words", "LongAgo", "hunter2") if word in text} == {"Killing", "last words"}
+        assert {word for word in ("Killing", "last words", "LongAgo", "hunter2") if word in text} == {
+            "Killing",
+            "last words",
+        }
     assert "<started>" not in html
     [result] = Path("allure").glob("*-result.json")
     assert [step["status"] for step in json.loads(result.read_text())["steps"]] == ["failed"]
@@ -230,7 +240,9 @@ def test_without_permission_a_marked_test_runs_once_and_the_summary_says_so(run:
     ],
     ids=["created", "ambiguous", "missing"],
 )
-def test_a_fixture_may_create_the_cluster_that_the_options_name(run: Run, tmp_path: Path, create: str, outcome: str) -> None:
+def test_a_fixture_may_create_the_cluster_that_the_options_name(
+    run: Run, tmp_path: Path, create: str, outcome: str
+) -> None:
     Path("other").write_text(json.dumps(kubeconfig.document("fake", {"server": "http://127.0.0.1:1"}, {})))
     tests = f"""
 @pytest.fixture(scope="session", autouse=True)
