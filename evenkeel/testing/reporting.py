@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import time
 from collections.abc import Generator
-from typing import Any
+from pathlib import Path
+from types import TracebackType
 
 import pytest
 
@@ -76,7 +77,7 @@ class Reporting:
         fixtures = getattr(item, "fixturenames", ())
         records = [each for each in self._records if each.closed is None or each.fixture in ("", *fixtures)]
         if call.excinfo is not None and "chaos" in fixtures and not item.config.getoption("fulltrace", default=False):
-            _hide_frames(call.excinfo, item)
+            call.excinfo = _without_our_frames(call.excinfo, item.path)
         report = yield
         if not report.passed:
             self._with_check.forget()
@@ -113,12 +114,33 @@ def _outcome(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.Test
     return Decision(Verdict.FAIL, f"{name} failed{redact.message(cause)[: failed_tests.MAX_MESSAGE_LENGTH]}")
 
 
-def _hide_frames(failure: pytest.ExceptionInfo[BaseException], item: pytest.Item) -> None:
+def _without_our_frames(
+    failure: pytest.ExceptionInfo[BaseException], file: Path
+) -> pytest.ExceptionInfo[BaseException]:
     """Leave only the author's frames, unless Evenkeel has crashed. Ours would also show settings, with credentials."""
+    if isinstance(failure.value, InternalError):
+        return failure
+    error: BaseException | None = failure.value.with_traceback(_filtered(failure.tb, file))
+    seen = set()
+    while error is not None and id(error) not in seen:
+        seen.add(id(error))
+        cause = error.__cause__ or error.__context__
+        if cause is not None and cause.__traceback__ is not None:
+            cause.__traceback__ = _filtered(cause.__traceback__, file)
+            if cause.__traceback__ is None:
+                error.__cause__ = None  # as `raise ... from None`
+        error = cause
+    return pytest.ExceptionInfo.from_exception(failure.value)
 
-    def is_shown(entry: Any) -> bool:
-        package = entry.frame.f_globals.get("__name__", "").partition(".")[0]
-        return entry.path == item.path or package not in _HIDDEN_PACKAGES
 
-    if not isinstance(failure.value, InternalError):
-        failure.traceback = failure.traceback.filter(is_shown)
+def _filtered(traceback: TracebackType | None, file: Path) -> TracebackType | None:
+    kept = []
+    while traceback is not None:
+        frame = traceback.tb_frame
+        package = frame.f_globals.get("__name__", "").partition(".")[0]
+        if package not in _HIDDEN_PACKAGES or frame.f_code.co_filename == str(file):
+            kept.append(traceback)
+        traceback = traceback.tb_next
+    for entry in reversed(kept):
+        traceback = TracebackType(traceback, entry.tb_frame, entry.tb_lasti, entry.tb_lineno)
+    return traceback

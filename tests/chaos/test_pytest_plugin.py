@@ -13,6 +13,10 @@ from typing import Any
 
 import pytest
 
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.block import Block
+from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.cli.custom_suites import imported_afresh
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.clusters.kind import kind
@@ -93,7 +97,7 @@ def test_a_failure_after_the_block_explains_itself_in_every_report(run: Run, api
     api.app_outage_s = 1.0
     tests = """
 def test_it(chaos):
-    with chaos.client(ping) as calls, chaos.fault("pod-kill", on="pod/web-0"):
+    with chaos.client(ping) as calls, chaos.fault("pod-kill", on="pod/reference/web-0"):
         pass
     assert calls.max_outage_s < 0.5
 """
@@ -204,12 +208,22 @@ class TestClass:
         if any(seen):
             pytest.skip("unreachable")
 """
-    session = run(tests, f"{ALLOW} --run-dir=out -pasyncio")
+    session = run(tests, f"{ALLOW} --run-dir=out -pasyncio -oasyncio_default_fixture_loop_scope=function")
     assert session.outcomes == {"ping[0]": "failed", "ping[60]": "passed", "never_recovers": "failed"}
     assert ">           raise ConnectionError" in session.failures["ping[0]"]
     assert (session.seen[0], any(session.seen), session.seen[-1]) == (False, True, False)
     assert [block["verdict"] for block in experiments()] == ["fail", "pass", "fail"]
     assert all(block["targets"][0]["failed"] for block in experiments())
+
+
+def test_a_block_that_one_thread_has_stopped_is_not_injected_by_another(api: FakeApi, settings: Settings) -> None:
+    experiment, fault = runner.find_experiment("node-drain")
+    block = Block(preparation.open_run(experiment, settings, fault))
+    with block.opened():
+        block.prepare()
+        block.stop()
+        block.start()
+    assert (api.cordoned(), block.conclusion().result().injected) == ([], None)
 
 
 def test_ctrl_c_in_a_marked_test_rolls_back_and_ends_the_run(run: Run, api: FakeApi) -> None:

@@ -117,6 +117,8 @@ class Block:
     def start(self) -> None:
         """Inject the prepared fault and wait for its proof. Without one, `run.times.proven` stays `NEVER`."""
         with self._step():
+            if self._stopped:  # by another thread, so its rollback is no longer pending
+                raise preparation.NotStartedError("not started: its block had ended")
             injection.read_evidence(self.run)
             conditions = self._conditions()
             stop_conditions.require_clear(conditions)
