@@ -37,7 +37,7 @@ ENVIRONMENT_KEY = pytest.StashKey[Environment]()
 """Where a caller that has already rendered `--manifests` puts the environment to audit."""
 
 
-class ClusterNotFoundError(pytest.UsageError):
+class ClusterNotFoundError(pytest.UsageError):  # type: ignore[misc]  # pytest must report it as a usage error
     """The options are valid, but select a cluster that does not exist, or not yet."""
 
 

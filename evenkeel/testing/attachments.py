@@ -96,8 +96,8 @@ def _pods(run: ExperimentRun) -> list[Pod]:
 
 def _logs(run: ExperimentRun, pod: Pod, start: datetime) -> Iterator[tuple[str, str]]:
     path = resource_path("pods", pod.namespace, pod.name, "log")
-    restarted = {status.name for status in pod.status.container_statuses if status.restart_count}
-    for container in pod.spec.containers:
+    restarted = {status.name for status in pod.status.container_statuses or () if status.restart_count}
+    for container in pod.spec.containers or ():
         for previous in (True, False) if container.name in restarted else (False,):
             query: dict[str, str | int] = {
                 "container": container.name,
