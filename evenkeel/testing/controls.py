@@ -54,7 +54,7 @@ def run_experiment(request: Request, name: str, target: str, settings: Settings)
     Raises:
         VerdictUnknown: A signal has ended an earlier experiment.
     """
-    if request.session.shouldstop == interrupt.MESSAGE:
+    if request.node.session.shouldstop == interrupt.MESSAGE:
         raise VerdictUnknown(f"{name}: {interrupt.MESSAGE}")
     audits = request.getfixturevalue(full_name("audits"))
     with interrupt.track_signals() as was_interrupted:
@@ -63,7 +63,7 @@ def run_experiment(request: Request, name: str, target: str, settings: Settings)
         except InternalError:
             pytest.exit(f"internal error in {name}:\n{traceback.format_exc()}", pytest.ExitCode.INTERNAL_ERROR)
         if was_interrupted():
-            request.session.shouldstop = interrupt.MESSAGE
+            request.node.session.shouldstop = interrupt.MESSAGE
     request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))
     if result.injected is not None:
         request.getfixturevalue(full_name("experiments")).append(result)

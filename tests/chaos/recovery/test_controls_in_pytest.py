@@ -77,6 +77,7 @@ def test_an_interrupted_experiment_is_reported_and_no_other_starts(settings: Set
         Outcome.expect_recovery_in_prometheus,
         Outcome.expect_no_failed_requests,
     ],
+    ids=["no such check", "an informational check", "no such probe", "no Prometheus", "a failed request"],
 )
 def test_an_unmet_expectation_fails_a_test_that_is_no_control(expectation: Any) -> None:
     app = Target(name="app", kind="app", verdict=PASS, budget_s=1, requests=100, failed=1)
