@@ -39,7 +39,7 @@ from evenkeel.kube.rest import Rest
 from evenkeel.testing import aiming, controls, load_outcome
 from evenkeel.testing.block_record import BlockRecord
 from evenkeel.testing.clients import AnyClient, Client, FunctionClient, LocustClient, Writes, outage_over, running
-from evenkeel.testing.fault_block import FaultBlock, entered
+from evenkeel.testing.fault_block import FaultBlock, entered, result_of
 from evenkeel.testing.load_outcome import LoadOutcome
 from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
@@ -89,6 +89,7 @@ class Chaos:
         target: str = "",
         edges: Sequence[str] | None = None,
         start: bool = True,
+        probes: bool = False,
     ) -> AbstractContextManager[FaultBlock]:
         """Keep a fault in place during a `with` statement.
 
@@ -107,13 +108,15 @@ class Chaos:
             target: One of the fault's targets, which are its variants.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
             start: If False, the fault is only checked and prepared, and `FaultBlock.start` injects it.
+            probes: If True, Evenkeel's own probes measure the block, which lasts at least until the recovery. The test
+                then fails as with `assert_survives`, and `FaultBlock.outcome` has the measurements.
 
         Raises:
             ValueError: `on` is malformed, or the fault or its target can't be aimed at it.
         """
         __tracebackhide__ = True
-        settings = self._settings_with(edges=edges, **self._aim(name, on, app, target))
-        if app is None and not self._run_names_app():
+        settings = self._settings_with(edges=edges, must_survive=probes, **self._aim(name, on, app, target))
+        if app is None and not probes and not self._run_names_app():
             settings = aiming.without_unneeded_application(name, target, settings)
         target = target or aiming.default_target(name, settings)
         return self._block(*runner.find_experiment(name, target), settings, start=start)
@@ -125,7 +128,7 @@ class Chaos:
         self._before_fault()
         run = preparation.open_run(experiment, settings, fault)
         # A limit on outages protects the application whether or not the test has a client for it.
-        block_type = MeasuredBlock if stop_conditions.outage_limit_s(run) else Block
+        block_type = MeasuredBlock if settings.must_survive or stop_conditions.outage_limit_s(run) else Block
         on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
         block = block_type(run, [stop_conditions.on_watchdog(run), *on_outage])
         return self._with_check.expect(experiment.name, entered(block, start=start, recording=self._recording(block)))
@@ -137,7 +140,7 @@ class Chaos:
         try:
             yield
         finally:
-            record.close(self._request.node, self._clients)
+            record.close(result_of(block), self._request.node, self._clients)
 
     def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
         return self._with_check.expect(f"client {client.name}", running(client, self._clients))

@@ -13,7 +13,6 @@ from msgspec.structs import replace
 from evenkeel.base.result.model import Experiment, Verdict
 from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.verdict import Decision
-from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.report.failed_tests import name_of
@@ -34,9 +33,9 @@ class BlockRecord:
     attachments: dict[str, str] | None = None
     _entry: dict[str, Any] = field(default_factory=dict)
 
-    def close(self, item: pytest.Item, clients: Sequence[Client]) -> None:
+    def close(self, result: Experiment, item: pytest.Item, clients: Sequence[Client]) -> None:
         """Note that the block has ended during `item`."""
-        self.closed = replace(collection.of_block(self.run).result(), test=name_of(item))
+        self.closed = replace(result, test=name_of(item))
         self.publish(item, clients)
 
     def add_outcome(self, outcome: Decision) -> None:
@@ -49,7 +48,7 @@ class BlockRecord:
         if self.closed is None:
             return
         measured = [target for client in clients for target in targets(client, self.run.times)]
-        result = replace(self.closed, targets=measured, attachments=self.attachments or {})
+        result = replace(self.closed, targets=[*self.closed.targets, *measured], attachments=self.attachments or {})
         result.verdict, result.reason = _decide(result, self.outcome or _PENDING)
         self._entry.update(msgspec.to_builtins(result))
         if not any(value is self._entry for _, value in item.user_properties):

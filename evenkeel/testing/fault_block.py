@@ -9,13 +9,14 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base import progress
-from evenkeel.base.result.model import Verdict
+from evenkeel.base.result.model import Experiment, Verdict
 from evenkeel.chaos.experiment.block import Block, StepError
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.faults.observers import recovery_steps
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.interrupt import MESSAGE, Interrupted
+from evenkeel.testing.outcome import Outcome
 
 
 class FaultBlock:
@@ -43,6 +44,17 @@ class FaultBlock:
     def times(self) -> FaultTimes:
         """When each step happened, as readings of `time.monotonic`."""
         return self._run.times
+
+    @property
+    def outcome(self) -> Outcome:
+        """What was measured with `probes=True`. Reading it within the block, or without probes, fails the test."""
+        __tracebackhide__ = True
+        result = result_of(self._block)
+        if not result.targets:
+            pytest.fail(f"{self} has no measurements: pass probes=True, and read them after the block")
+        if result.verdict != Verdict.PASS:
+            pytest.fail(_problem(self._block))
+        return Outcome(result)
 
     def start(self) -> None:
         """Inject a fault that was prepared with `start=False`, and return when it is proven.
@@ -87,6 +99,7 @@ class FaultBlock:
     def stop(self) -> None:
         """Roll the fault back and wait for a healthy cluster now, instead of at the end of the block."""
         __tracebackhide__ = True
+        _finish_measurement(self._block)
         self._block.stop()
 
 
@@ -103,6 +116,7 @@ def entered(block: Block, *, start: bool, recording: AbstractContextManager[None
             if start:
                 _inject(block)
             yield FaultBlock(block)
+            _finish_measurement(block)
     except (pytest.skip.Exception, pytest.xfail.Exception):
         if not (block.run.problems or block.run.trigger):  # a skip must not hide a rollback that failed
             raise
@@ -125,6 +139,18 @@ def _inject(block: Block) -> None:
     progress.report(f"{block.run.experiment.name} is in place")
 
 
+def _finish_measurement(block: Block) -> None:
+    """Keep the rollback from ending an outage that the policy's objectives are to judge."""
+    run = block.run
+    if run.settings.must_survive and not run.recovered and run.times.proven < run.times.rollback_started == NEVER:
+        block.wait_for_recovery()
+
+
+def result_of(block: Block) -> Experiment:
+    """Return what a block has shown. Probes that only served a stop condition are no part of it."""
+    return (block.conclusion() if block.run.settings.must_survive else collection.of_block(block.run)).result()
+
+
 def _problem(block: Block) -> str:
-    result = collection.of_block(block.run).result()
+    result = result_of(block)
     return "" if result.verdict == Verdict.PASS else f"{result.name}: {result.reason}"

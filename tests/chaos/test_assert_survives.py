@@ -58,6 +58,25 @@ def test_an_outage_fails_the_test_although_the_tier_allows_it(
     assert {each["kind"] for each in take_result(request)["targets"] if each["verdict"] == "fail"} == {"app"}
 
 
+def test_an_outage_fails_a_block_with_probes(
+    api: FakeApi, with_policy: WithPolicy, request: pytest.FixtureRequest
+) -> None:
+    api.app_outage_s = 1.5
+    with pytest.raises(pytest.fail.Exception), Chaos(with_policy(""), request).fault("pod-kill", probes=True):
+        pass
+    assert "app" in {each["kind"] for each in take_result(request)["targets"] if each["verdict"] == "fail"}
+
+
+def test_a_block_with_probes_has_an_outcome_after_its_end(
+    with_policy: WithPolicy, request: pytest.FixtureRequest
+) -> None:
+    chaos = Chaos(replace(with_policy(""), max_outage_s=30), request)
+    with chaos.fault("pod-kill", probes=True) as kill, pytest.raises(pytest.fail.Exception):
+        kill.outcome.expect_passed()
+    take_result(request)
+    kill.outcome.expect_passed("replacement-ready", "acknowledged-writes")
+
+
 def test_a_test_may_allow_more_than_the_policy(
     api: FakeApi, with_policy: WithPolicy, request: pytest.FixtureRequest
 ) -> None:
