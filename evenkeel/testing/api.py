@@ -110,7 +110,7 @@ class Chaos:
         """Call a function again and again during a `with` statement, and record what it experiences.
 
         The block begins after the first success, and the test fails if there is none. Within a fault's block, it
-        begins after the first call, which may fail.
+        begins after the first call, which may fail: assert on `errors` that it does so for the right reason.
 
         Calls don't overlap, so one connection can serve them all. The exception is a plain function that exceeds
         `timeout_s`: it is left behind in its thread while the calls go on. An async one is cancelled. All async

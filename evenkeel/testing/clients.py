@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator
@@ -231,7 +232,7 @@ class FunctionClient(Client):
             if disturbed and calls and not isinstance(schedule.last_exception, _MISTAKES):
                 return calls[0].start
             if successes := [call for call in calls if not call.error]:
-                return calls[0].start if disturbed else successes[0].end
+                return calls[0].start if disturbed else math.nextafter(successes[0].end, NEVER)
             if calls and history.is_complete(deadline):
                 break
             time.sleep(POLL_S)

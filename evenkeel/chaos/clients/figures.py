@@ -148,7 +148,7 @@ def _calls(span: Span) -> list[Call]:
 
 def _require_no_stall(history: CallHistory, start: float, end: float) -> None:
     for began, ended in history.stalls:
-        if began < end and ended > start:
+        if min(ended, end) - max(began, start) > min(JITTER_S, (end - start) / 2):
             raise NotMeasuredError(
                 f"the client itself did not run for {ended - began:.1f} s, so calls were not made; "
                 "give the test more CPU, or assert on max_outage_s, which includes that time"

@@ -11,7 +11,7 @@ import pytest
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.data import evaluation
-from evenkeel.chaos.clients.data.evaluation import LOST
+from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data.checking import check, check_lagging_replica, wait_for_writes
 from tests.chaos.data.servers import TIMEOUT_S, Link, MariaDB, Server
 

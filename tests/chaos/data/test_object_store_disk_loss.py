@@ -8,8 +8,9 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.chaos.clients.data import catalogue, evaluation
-from evenkeel.chaos.clients.data.evaluation import LOST, WriteSummary
+from evenkeel.chaos.clients.data.evaluation import WriteSummary
 from evenkeel.chaos.clients.data.system import DataError
+from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import object_store
 from tests.chaos.data.checking import check, wait_for_writes
 from tests.chaos.data.object_store import ONE_COPY, TWO_COPIES

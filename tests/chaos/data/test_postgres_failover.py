@@ -17,9 +17,9 @@ from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.data import evaluation, readback
 from evenkeel.chaos.clients.data.catalogue import find
-from evenkeel.chaos.clients.data.evaluation import LOST
 from evenkeel.chaos.clients.data.linearizable import find_violation
 from evenkeel.chaos.clients.data.writer import Writer
+from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
 from tests.chaos.data.checking import check, check_lagging_replica, wait_for_writes
 from tests.chaos.data.histories import read, write

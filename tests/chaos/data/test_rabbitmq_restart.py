@@ -9,8 +9,9 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.chaos.clients.data import evaluation
-from evenkeel.chaos.clients.data.evaluation import LOST, WriteSummary
+from evenkeel.chaos.clients.data.evaluation import WriteSummary
 from evenkeel.chaos.clients.data.systems import rabbitmq
+from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
 from tests.chaos.data.checking import check, wait_for_writes
 from tests.chaos.data.servers import RabbitMQ

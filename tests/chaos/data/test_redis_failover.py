@@ -12,7 +12,7 @@ from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.data import evaluation
 from evenkeel.chaos.clients.data.catalogue import find
-from evenkeel.chaos.clients.data.evaluation import LOST
+from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
 from tests.chaos.data.checking import check, wait_for_writes
 from tests.chaos.data.servers import TIMEOUT_S, Link, Server

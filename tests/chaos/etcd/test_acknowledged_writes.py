@@ -12,7 +12,7 @@ import pytest
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.data import evaluation
-from evenkeel.chaos.clients.data.evaluation import LOST
+from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data.checking import check, wait_for_writes
 from tests.chaos.etcd.local_etcd import NAMES, LocalEtcd
 

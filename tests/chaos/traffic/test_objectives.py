@@ -18,6 +18,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.kube.prometheus.series import Series
+from evenkeel.testing import Chaos
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED
 from tests.kube.prometheus import real
@@ -113,3 +114,14 @@ def test_a_missed_objective_fails_the_experiment(
     result = runner.run("pod-kill", replace(settings, prometheus_url=prometheus.address))
     assert result.verdict == "fail"
     assert "objective: few errors (at most 5): it reached 7" in result.reason
+
+
+def test_a_query_of_a_test_is_empty_only_if_prometheus_says_so(
+    prometheus: Prometheus, settings: Settings, request: pytest.FixtureRequest
+) -> None:
+    chaos = Chaos(replace(settings, prometheus_url=prometheus.address), request)
+    assert [(each.labels["job"], each.value) for each in chaos.query('errors{case="steady.a"}')] == [("shop", 1)]
+    assert chaos.query("errors < 0") == []
+    for url, query in [(prometheus.address, "sum("), ("", "errors"), ("http://127.0.0.1:1", "errors")]:
+        with pytest.raises(pytest.fail.Exception):
+            Chaos(replace(settings, prometheus_url=url), request).query(query)

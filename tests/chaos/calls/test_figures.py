@@ -1,0 +1,115 @@
+"""Figures are conservative functions of a history, and one that was not measured fails the test."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.testing import Figures
+from evenkeel.testing.clients import targets
+
+TIMES = FaultTimes(
+    started=0, injected=10, proven=12, rollback_started=20, rollback_finished=21, healthy=24, effects_ended=25
+)
+FAULT = SimpleNamespace(times=TIMES)
+FIGURES = {"failed", "errors", "succeeded", "success_rate", "max_outage_s", "p50_s", "p99_s"}
+
+
+def calls(
+    start: int = 0, end: int = 40, fails: Callable[[float], bool] = lambda _: False, name: str = "get"
+) -> list[Call]:
+    times = [tenth / 10 for tenth in range(10 * start, 10 * end)]
+    return [Call(name, at, 0.01, "refused" if fails(at) else "") for at in times]
+
+
+def figures(made: list[Call], **fields: Any) -> Figures:
+    return Figures("get", lambda _: replace(CallHistory.of(made), **fields))
+
+
+def unmeasured(subject: Figures) -> set[str]:
+    names = set()
+    for name in FIGURES:
+        try:
+            getattr(subject, name)
+        except pytest.fail.Exception:
+            names.add(name)
+    return names
+
+
+def test_failures_count_from_the_injection_until_the_effects_end() -> None:
+    client = Figures.of("get", calls(fails=lambda at: at in (5, 10.5, 24.5, 35)))
+    assert (client.failed, client.during(FAULT).errors) == (4, {"refused": 2})
+    assert "4 of 400" in repr(client)
+    assert [(target.failed, target.budget_s) for target in targets(client, TIMES)] == [(2, None)]
+
+
+def test_successes_count_only_while_the_fault_is_certainly_in_place() -> None:
+    assert figures(calls(fails=lambda at: 12 <= at < 20)).during(FAULT).succeeded == 0
+    assert figures(calls()).during(FAULT).succeeded == 80
+
+
+def test_a_call_that_waits_for_the_rollback_is_an_outage_and_no_success_during_the_fault() -> None:
+    during = figures([*calls(0, 11), Call("get", 11, 9.9), *calls(21)]).during(FAULT)
+    assert (during.succeeded, during.max_outage_s) == (0, 9.99)
+
+
+def test_calls_that_always_take_longer_than_the_fault_do_not_show_that_none_succeeds() -> None:
+    assert unmeasured(figures([Call("job", at, 9) for at in range(0, 40, 9)]).during(FAULT)) == {"succeeded"}
+
+
+def test_an_outage_that_outlasts_the_fault_counts_in_full_and_a_later_one_does_not() -> None:
+    assert figures(calls(fails=lambda at: 20 <= at < 35)).during(FAULT).max_outage_s == 15.1
+    assert figures(calls(fails=lambda at: at > 30)).during(FAULT).max_outage_s == 0.1
+
+
+def test_successes_between_failures_do_not_end_an_outage() -> None:
+    assert figures(calls(fails=lambda at: 10 <= at <= 20 and at % 0.5 == 0)).max_outage_s == 10
+
+
+def test_other_requests_do_not_hide_the_outage_of_a_rare_one() -> None:
+    load = figures([*calls(), *calls(fails=lambda at: 10 < at < 30, name="pay")[::60]])
+    assert load.max_outage_s == load.request("pay").max_outage_s == 24
+    assert load.during(FAULT).request("get").failed == 0
+    assert unmeasured(load.request("misspelt")) == FIGURES
+
+
+def test_a_service_that_hangs_for_half_of_the_time_has_half_of_the_success_rate() -> None:
+    hanging = [Call("get", at, 5, "no response") for at in range(10, 30, 5)]
+    assert figures([*calls(0, 10), *hanging, *calls(30)]).success_rate == 0.5
+    assert figures(calls(fails=lambda at: 10 <= at < 30)).success_rate == 0.5
+
+
+@pytest.mark.parametrize(
+    ("client", "expected"),
+    [
+        pytest.param(figures([]), FIGURES, id="no calls"),
+        pytest.param(figures(calls(11)), FIGURES, id="started late"),
+        pytest.param(figures(calls(0, 22)), FIGURES, id="ended early"),
+        pytest.param(figures(calls(0, 9) + calls(26)), FIGURES, id="no call meanwhile"),
+        pytest.param(figures(calls(), in_flight=[24]), FIGURES, id="in flight"),
+        pytest.param(figures(calls(), problem="Locust exited"), FIGURES, id="broken"),
+        pytest.param(figures(calls(fails=lambda at: at > 9)), {"max_outage_s", "p50_s", "p99_s"}, id="no recovery"),
+        pytest.param(figures(calls(), stalls=[(13, 15)]), {"failed", "errors", "success_rate"}, id="stalled"),
+        pytest.param(figures(calls(), stalls=[(3, 5)], in_flight=[39]), set(), id="at other times"),
+    ],
+)
+def test_a_figure_that_was_not_measured_fails_the_test(client: Figures, expected: set[str]) -> None:
+    assert unmeasured(client.during(FAULT)) == expected
+    assert "get" in repr(client.during(FAULT))
+
+
+def test_a_fault_that_never_started_has_no_figures() -> None:
+    assert unmeasured(figures(calls()).during(SimpleNamespace(times=FaultTimes()))) == FIGURES
+    assert targets(figures(calls()), FaultTimes()) == []
+
+
+def test_effects_that_have_not_ended_last_as_long_as_the_client() -> None:
+    fault = SimpleNamespace(times=replace(TIMES, effects_ended=NEVER))
+    assert figures(calls(fails=lambda at: at == 35)).during(fault).failed == 1

@@ -1,0 +1,73 @@
+"""`chaos.writes` finds lost and duplicated writes, and nothing else."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from typing import Any
+
+import pytest
+
+from evenkeel.testing import Chaos, Writes, eventually
+
+pytestmark = pytest.mark.integration(waits=True)
+
+
+def written(chaos: Chaos, write: Callable[[int], object], read_back: Callable[[], Any]) -> Writes:
+    with chaos.writes(write, read_back=read_back, rate=200) as writes:
+        eventually(lambda: writes.succeeded > 5, within_s=30)
+    return writes
+
+
+async def stream(rows: list[int]) -> AsyncIterator[int]:
+    for row in rows:
+        yield row
+
+
+@pytest.mark.parametrize(
+    "read",
+    [list, stream, lambda rows: map(str, rows), lambda rows: asyncio.sleep(0, [(b"%d" % row,) for row in rows])],
+    ids=["integers", "async generator", "texts", "awaitable rows"],
+)
+def test_a_loss_and_a_duplicate_are_found_even_after_the_block(chaos: Chaos, read: Callable[[list[int]], Any]) -> None:
+    rows: list[int] = []
+    writes = written(chaos, rows.append, lambda: read(rows))
+    assert (writes.lost, writes.duplicated) == ([], [])
+    lost, rows[0] = rows[0], rows[1]
+    assert (writes.lost, writes.duplicated) == ([lost], [rows[1]])
+
+
+def test_a_failed_write_may_or_may_not_be_stored(chaos: Chaos) -> None:
+    rows: list[int] = []
+
+    def write(number: int) -> bool:
+        if number % 3:
+            rows.append(number)
+        return number % 3 == 1
+
+    writes = written(chaos, write, rows.copy)
+    assert (writes.failed > 0, writes.lost, writes.duplicated) == (True, [], [])
+
+
+def test_rows_of_an_earlier_test_neither_hide_a_loss_nor_are_duplicates(chaos: Chaos) -> None:
+    rows: list[int] = []
+    dropped: list[int] = []
+    written(chaos, lambda number: rows.extend([number, number]), rows.copy)
+    writes = written(chaos, lambda number: (rows if number % 2 else dropped).append(number), rows.copy)
+    assert (writes.lost, writes.duplicated) == (dropped, [])
+
+
+def test_the_read_back_is_retried_after_an_error_and_a_stale_result(
+    chaos: Chaos, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("evenkeel.chaos.clients.functions.read_back.RETRY_S", 30.0)
+    rows: list[int] = []
+    results = iter([None, [], rows])
+    assert written(chaos, rows.append, lambda: next(results)).lost == []
+
+
+@pytest.mark.parametrize("result", [None, "1\n2\n", [{"id": 1}], []])
+def test_a_useless_read_back_does_not_show_that_nothing_is_duplicated(chaos: Chaos, result: object) -> None:
+    writes = written(chaos, str, lambda: result)
+    with pytest.raises(pytest.fail.Exception, match="read_back"):
+        assert writes.duplicated == []
