@@ -17,10 +17,11 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.prober.prober import ProberError
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.history.follower import MAX_SETTLING_S
 from evenkeel.chaos.prove import recording
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.prove.watch import period
-from evenkeel.chaos.prove.watch.observer import MAX_SETTLING_S, Observer
+from evenkeel.chaos.prove.watch.observer import Observer
 from evenkeel.chaos.prove.watch.results import POD_SAMPLES_FILE, REMAINDER, SAMPLES_FILE
 from evenkeel.chaos.prove.watch.subjects import HOW_TO_PROBE
 from evenkeel.chaos.result import FAIL, UNKNOWN, Check, Result, Target, outage_text

@@ -89,6 +89,11 @@ def _api_kind(kind: str) -> Kind:
     return by_model(CUSTOM_WORKLOADS[kind].model if kind in CUSTOM_WORKLOADS else _BUILT_IN[kind])
 
 
+def is_workload(group: str, kind: str) -> bool:
+    """Return whether an object of this API group and kind can be an application, and has pods of its own."""
+    return kind != SERVICE and kind in _KINDS.values() and _api_kind(kind).group == group
+
+
 def api_path(app: Application) -> str:
     """Return the API path of the object that `app` names."""
     kind = _api_kind(app.kind)

@@ -42,6 +42,7 @@ class _Stack:
     """The blocks that are open on one cluster, outermost first, and what they share."""
 
     blocks: list[Block] = field(default_factory=list)
+    runs: list[ExperimentRun] = field(default_factory=list)  # also those of the blocks that have ended
     monitor: Monitor = field(default_factory=Monitor)
     step_lock: threading.RLock = field(default_factory=threading.RLock)
     signals: Sequence[str] = ()  # the names of those that have arrived
@@ -127,6 +128,8 @@ class Block:
     def stop(self) -> None:
         """Roll the fault back and wait for a healthy cluster. A second call does nothing."""
         run = self.run
+        with self._step():
+            recovery.finish(run, self._stack.runs)
         with run.monitor.uninterrupted(), self._step():
             if self._stopped:
                 return
@@ -273,6 +276,7 @@ class Block:
                 stack.signals = scope.enter_context(graceful_shutdown())
                 scope.enter_context(stack.monitor.interrupting())
             stack.blocks.append(self)
+            stack.runs.append(self.run)
             scope.callback(stack.blocks.remove, self)
             yield
 

@@ -7,7 +7,7 @@ direct subclass of `Fault`. Faults share behavior by listing the same observers,
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
@@ -19,6 +19,7 @@ from evenkeel.chaos.faults.observers import FaultObserver
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.cluster import ClusterError
 
 Evidence = Mapping[str, Any]
 """Values that only the fault can change, by a description of each, such as `{"boot id of worker-1": "…"}`."""
@@ -34,6 +35,19 @@ class Timing:
     healthy_within_s: float = _DEFAULTS.healthy_within_s
     settle_s: float = _DEFAULTS.settle_s
     verify_timeout_s: float = 30.0  # for the evidence to show the injection
+
+
+class UnprovenError(ClusterError):
+    """A change would have no effect, has had none, or did not last."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class BlockEnd:
+    """What `Fault.finish` needs to know about its block."""
+
+    timeout_s: float
+    check: Callable[[], None]  # it raises if a wait must end
+    next_fault: float  # the monotonic time at which a fault of another kind was first injected within it, or infinity
 
 
 class Fault(ABC):
@@ -81,6 +95,14 @@ class Fault(ABC):
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether the evidence shows that the injection took effect. By default, every value must differ."""
         return all_changed(before, after)
+
+    def finish(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:  # noqa: B027 - optional
+        """Complete the proof at the end of the block, before the rollback. Stop conditions still apply.
+
+        Raises:
+            UnprovenError: The block did not have the fault that it was meant to have.
+            ClusterError: The fault did not finish in time, or the cluster could not be read.
+        """
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback | None:
         """Return the rollback, which is recorded before the injection; None if the cluster must recover by itself."""

@@ -52,6 +52,7 @@ ACTION_NAMES = {
     "stop-load-generator",
     "stop-resource-hog",
     "uncordon-node",
+    "undo-patch",
     "uninstall-keda",
 }
 """Journals on users' disks contain these names. Add to the set, but never rename or remove an action."""

@@ -17,14 +17,14 @@ from evenkeel.base.result.model import State
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.outage import Interval, compute_outage
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.history.cluster_history import History, Seen
 from evenkeel.chaos.prove.watch import results, series
 from evenkeel.chaos.prove.watch.attribution import find_disruptions
-from evenkeel.chaos.prove.watch.history import History, Seen
 from evenkeel.chaos.prove.watch.series import Series
 from evenkeel.chaos.prove.watch.subjects import Subject
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, timestamp
 from evenkeel.kube.objects.cluster import Node
-from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.report import origin, wording
 from evenkeel.report.writer import RunWriter
@@ -62,7 +62,7 @@ class Story:
     """A cluster with the pods web-1 and db-1 on node a, and web-2 on node b, and what then happens to it."""
 
     def __init__(self) -> None:
-        self.history = History({"shop/web": {"app": "web"}, "shop/db": {"app": "db"}})
+        self.history = History({f"shop/{name}": LabelSelector(match_labels={"app": name}) for name in ("web", "db")})
         for name in "abc":
             self.node(0, name)
         for name, node in {"web-1": "a", "web-2": "b", "db-1": "a"}.items():

@@ -12,8 +12,8 @@ import pytest
 from evenkeel.chaos.clients.prober import sample
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.history.cluster_history import NodeState
 from evenkeel.chaos.prove.watch import probe_pods
-from evenkeel.chaos.prove.watch.history import NodeState
 from evenkeel.chaos.prove.watch.period import wait_until
 from evenkeel.chaos.prove.watch.probe_pods import ProbePods
 from evenkeel.chaos.prove.watch.series import Series

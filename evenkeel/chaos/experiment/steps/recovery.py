@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import time
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from evenkeel.base import progress
@@ -12,11 +13,13 @@ from evenkeel.chaos.clients import access
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.experiment.steps.injection import refresh_evidence
 from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.faults.fault import BlockEnd, UnprovenError
 from evenkeel.chaos.faults.observers import has_recovered
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.heal import heal as heal_journal
 from evenkeel.chaos.safety.journal import RUNNER_ROLE
 from evenkeel.chaos.safety.rollback import RollbackError
+from evenkeel.kube.clusters.cluster import ClusterError
 
 logger = logging.getLogger("evenkeel.experiments")
 
@@ -98,6 +101,21 @@ def observe(run: ExperimentRun, clients: Clients) -> None:
 def _recovery_deadline_s(experiment: Experiment, cluster_recovered_s: float) -> float:
     """Return until when failing probes are observed. Both times are in seconds since the end of the injection."""
     return max(experiment.watch_outage_s, cluster_recovered_s + (experiment.respond_within_s or NEVER))
+
+
+def finish(run: ExperimentRun, others: Sequence[ExperimentRun]) -> None:
+    """Let a fault that is still in place complete its proof. `others` are the runs that may have overlapped it."""
+    if run.times.proven == NEVER or run.times.rollback_started < NEVER or run.monitor.trigger is not None:
+        return
+    injections = [other.times.injected for other in others if other.fault.id != run.fault.id]
+    next_fault = min((at for at in injections if at > run.times.injected), default=NEVER)
+    end = BlockEnd(timeout_s=run.experiment.observe_s[1], check=run.monitor.check, next_fault=next_fault)
+    try:
+        run.fault.finish(run.context, run.victim, end)
+    except ClusterError as error:
+        run.problems.append(str(error))
+        if isinstance(error, UnprovenError):
+            run.times.proven = NEVER
 
 
 def roll_back(run: ExperimentRun) -> None:

@@ -10,9 +10,8 @@ from math import inf
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.chaos.clients.prober.outage import Interval
-from evenkeel.chaos.prove.watch.history import NodeEpisode, PodLoss
+from evenkeel.chaos.history.cluster_history import SETTLE_S, NodeEpisode, PodLoss
 
-SETTLE_S = 5.0  # how long proxies and load balancers are given to follow a change
 NEARBY_S = 30.0  # a change that is further from an outage does not explain it
 WATCH_DELAY_S = 2.0  # the events of nodes and of pods arrive on different connections
 

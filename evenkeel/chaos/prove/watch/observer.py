@@ -17,19 +17,18 @@ from evenkeel.chaos.clients.prober.outage import (
     RESOLUTION_S,
     SUCCESS_THRESHOLD,
     Interval,
-    MeasurementGap,
     merge_intervals,
 )
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes import network_policy
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.history.cluster_history import History, NodeState
+from evenkeel.chaos.history.follower import FORBIDDEN, NODES_PATH, Follower, ReadGap
 from evenkeel.chaos.prove.estimation import estimate
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.prove.watch import results, subjects
-from evenkeel.chaos.prove.watch.attribution import SETTLE_S, Disruption, find_disruptions
-from evenkeel.chaos.prove.watch.follower import FORBIDDEN, NODES_PATH, Follower
-from evenkeel.chaos.prove.watch.history import History, NodeState
+from evenkeel.chaos.prove.watch.attribution import Disruption, find_disruptions
 from evenkeel.chaos.prove.watch.period import wait_until
 from evenkeel.chaos.prove.watch.probe_pods import ProbePods
 from evenkeel.chaos.prove.watch.series import Series
@@ -38,7 +37,6 @@ from evenkeel.kube.rest import Rest, RestError
 
 MAX_DURATION_S = 30 * 86400.0
 BASELINE_S = 10.0
-MAX_SETTLING_S = 300.0
 MAX_LISTED_GAPS = 20
 GAP_CHECK = "not-observed"
 
@@ -74,8 +72,7 @@ class Observer:
         # Without a scope, the probes choose the services. A workload without a Service gets no requests from anyone.
         self._missed = [name for name in self.unprobed if scope.name and services[name].row.probed_as]
         selectors = subjects.selectors(self.estimates, self.subjects)
-        namespaces = {name.partition("/")[0] for name in selectors}
-        self._follower = Follower(rest, History(selectors), namespaces, nodes=self._sees_nodes)
+        self._follower = Follower(rest, History(selectors), nodes=self._sees_nodes)
         self._prober: Prober | None = None
         self._pods: ProbePods | None = None
         self._since = self._unix_offset_s = self._suspended_s = 0.0
@@ -130,12 +127,9 @@ class Observer:
 
     def is_settled(self, since: float) -> bool:
         """Return whether no followed pod is starting or terminating, and none has changed lately or `since` then."""
-        with self._follower.lock:
-            history = self._follower.history
-            is_quiet = time.monotonic() > max(since, history.pods_changed) + SETTLE_S
-            return is_quiet and self._follower.is_current and not history.unsettled()
+        return self._follower.is_settled(since)
 
-    def stop(self) -> list[MeasurementGap]:
+    def stop(self) -> list[ReadGap]:
         """Stop, remove the probe pods, and return when the cluster could not be read. It may be called again."""
         gaps = self._follower.stop()
         if self._prober is not None and self._prober.alive:
@@ -197,9 +191,7 @@ class Observer:
     def _timestamp(self, monotonic_s: float) -> str:
         return result.timestamp(monotonic_s + self._unix_offset_s)
 
-    def _gap_checks(
-        self, breaks: Sequence[str], gaps: Sequence[MeasurementGap], *, was_current: bool
-    ) -> Iterator[Check]:
+    def _gap_checks(self, breaks: Sequence[str], gaps: Sequence[ReadGap], *, was_current: bool) -> Iterator[Check]:
         """Yield what was not observed. It decides the verdict if it may hide an outage, and not only its cause."""
         history = self._follower.history
         hidden_outages = list(breaks)

@@ -24,7 +24,7 @@ from evenkeel.chaos.clients.probes.client import FINAL_LOG_READ_TIMEOUT_S, Clien
 from evenkeel.chaos.experiment.measuring.clients import START_TIMEOUT_S
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps.preparation import BASE_PERMISSIONS
-from evenkeel.chaos.prove.watch.history import NodeState
+from evenkeel.chaos.history.cluster_history import NodeState
 from evenkeel.chaos.prove.watch.merging import MARGIN_S, PERIOD_S, Merger, Witness
 from evenkeel.chaos.prove.watch.period import wait_until
 from evenkeel.chaos.safety import preflight, run_namespace, safety_session

@@ -19,6 +19,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.prove.estimation import Estimates
 from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.pod import LabelSelector
 from evenkeel.kube.rest import Rest
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.snapshot.views.cluster_dns import ClusterDNS
@@ -125,11 +126,12 @@ def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Subje
     return Subject(row, replace(routes.DNS_TARGET, service=DNS_ROW), needs, inside=True)
 
 
-def selectors(estimates: Estimates, subjects: list[Subject]) -> Mapping[str, Mapping[str, str]]:
+def selectors(estimates: Estimates, subjects: list[Subject]) -> Mapping[str, LabelSelector]:
     """Return the label selectors of the observed Services and of their dependencies, by NAMESPACE/NAME."""
     names = {name for subject in subjects for name in (subject.row.name, *subject.needs) if "/" in name}
     services = {name: estimates.snapshot.get_object(Service, *name.split("/", 1)) for name in names}
-    return {name: fixed_selector(service) for name, service in services.items() if service is not None}
+    labels = {name: fixed_selector(service) for name, service in services.items() if service is not None}
+    return {name: LabelSelector(match_labels=each) for name, each in labels.items() if each}
 
 
 def _applications(row: Row) -> list[Application]:

@@ -9,12 +9,11 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from functools import partial
 from math import inf
-from typing import Generic, TypeVar
+from typing import Generic, NamedTuple, TypeVar
 
 import msgspec
 
-from evenkeel.chaos.clients.prober.outage import MeasurementGap
-from evenkeel.chaos.prove.watch.history import MAX_RECORDS, History, Seen
+from evenkeel.chaos.history.cluster_history import MAX_RECORDS, SETTLE_S, History, Seen
 from evenkeel.kube.objects.base import Object, ObjectList
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
@@ -28,7 +27,16 @@ RETRY_S = 1.0
 POLL_S = 2.0  # between two lists, for an account that may not watch
 POLL_PAUSES = 5  # in a large cluster, the pause is this many times as long as a list takes
 SLOW_LIST_S = 5.0  # the client retries while an API server restarts, so that shows only as a slow request
+MAX_SETTLING_S = 300.0  # how long the end of a change is awaited
 FORBIDDEN = 403
+
+
+class ReadGap(NamedTuple):
+    """A period in which a part of the cluster could not be read, in seconds on the monotonic clock."""
+
+    start: float
+    length: float
+    reason: str
 
 
 class _Event(msgspec.Struct):
@@ -70,12 +78,12 @@ class Follower:
     The client renews expired credentials by itself. Hold `lock` to read `history` before `stop`.
     """
 
-    def __init__(self, rest: Rest, history: History, namespaces: Iterable[str], *, nodes: bool) -> None:
+    def __init__(self, rest: Rest, history: History, *, nodes: bool) -> None:
         self.history = history
         self.lock = threading.Lock()
         self._rest = rest
         self._stopped = threading.Event()
-        self._gaps: deque[MeasurementGap] = deque(maxlen=MAX_RECORDS)
+        self._gaps: deque[ReadGap] = deque(maxlen=MAX_RECORDS)
         self._nodes = [
             _Collection(
                 "nodes",
@@ -95,7 +103,7 @@ class Follower:
                 history.update_pod,
                 lambda pod, seen: history.remove_pod(pod.metadata.uid, seen),
             )
-            for namespace in sorted(namespaces)
+            for namespace in history.namespaces
         ]
 
     def start(self) -> None:
@@ -110,7 +118,16 @@ class Follower:
         """Whether the latest request for each part of the cluster has succeeded."""
         return not any(each.problem for each in self._nodes) and not any(each.problem for each in self._pods)
 
-    def stop(self) -> list[MeasurementGap]:
+    def is_settled(self, since: float, ignoring: Iterable[str] = ()) -> bool:
+        """Return whether no pod has changed lately or `since` then, and none is starting or terminating.
+
+        The pods of the Services or workloads in `ignoring` may be stuck in either state.
+        """
+        with self.lock:
+            is_quiet = time.monotonic() > max(since, self.history.pods_changed) + SETTLE_S
+            return is_quiet and self.is_current and set(self.history.unsettled()) <= set(ignoring)
+
+    def stop(self) -> list[ReadGap]:
         """Stop changing the history, and return the periods in which a part of the cluster could not be read."""
         with self.lock:
             self._stopped.set()
@@ -180,5 +197,5 @@ class Follower:
     def _close_gap(self, collection: _Collection[T]) -> None:
         if problem := collection.problem:
             reason = f"{collection.name} could not be read ({problem})"
-            self._gaps.append(MeasurementGap(collection.known_at, time.monotonic(), reason))
+            self._gaps.append(ReadGap(collection.known_at, time.monotonic() - collection.known_at, reason))
         collection.failure, collection.listing_since = "", inf

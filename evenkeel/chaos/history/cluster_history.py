@@ -1,4 +1,4 @@
-"""Records what happens to nodes and to the pods of some Services. Times are seconds on the monotonic clock."""
+"""Records what happens to nodes and to the pods of some Services or workloads, by the monotonic clock."""
 
 from __future__ import annotations
 
@@ -9,12 +9,13 @@ from math import inf
 from typing import NamedTuple
 
 from evenkeel.kube.objects.cluster import Node
-from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.selectors import matches_map
+from evenkeel.kube.objects.pod import LabelSelector, Pod
+from evenkeel.kube.selectors import matches
 from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
 
 MAX_RECORDS = 20_000  # of each kind; the oldest are forgotten
 MAX_NEWS = 1_000
+SETTLE_S = 5.0  # how long proxies and load balancers are given to follow a change
 RECREATION_S = 5.0  # a StatefulSet, or a Deployment with the strategy Recreate, creates a pod when the old one is gone
 DRAIN_TAINTS = frozenset({"karpenter.sh/disrupted", "karpenter.sh/disruption", "ToBeDeletedByClusterAutoscaler"})
 """The taints that Karpenter and the Cluster Autoscaler set on a node instead of cordoning it."""
@@ -90,9 +91,10 @@ class _PodState(NamedTuple):
 class History:
     """The node episodes and pod losses of an observation. It is not thread-safe."""
 
-    def __init__(self, selectors: Mapping[str, Mapping[str, str]]) -> None:
-        """Begin an empty history. `selectors` has the label selector of each Service by its NAMESPACE/NAME."""
+    def __init__(self, selectors: Mapping[str, LabelSelector | None]) -> None:
+        """Begin an empty history. `selectors` has the selector of each Service or workload by its NAMESPACE/NAME."""
         self._selectors = selectors
+        self.namespaces = sorted({name.partition("/")[0] for name in selectors})
         self.nodes: dict[str, NodeState] = {}
         self.news: deque[tuple[float, str]] = deque(maxlen=MAX_NEWS)  # changes, until somebody shows them
         self._open_episodes: dict[str, NodeEpisode] = {}
@@ -170,7 +172,7 @@ class History:
         services = tuple(
             name
             for name, selector in self._selectors.items()
-            if name.startswith(f"{pod.namespace}/") and matches_map(selector, pod.labels)
+            if name.startswith(f"{pod.namespace}/") and matches(selector, pod.labels)
         )
         if not services:
             self.remove_pod(uid, seen)

@@ -1,0 +1,129 @@
+"""What a JSON merge patch (RFC 7386) does to an object, and how that is undone.
+
+Any value of an object may be a secret. Messages therefore name only fields, and the journal refers to a private file
+with the values, which the rollback empties.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import tempfile
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
+from evenkeel.chaos.safety.state import refuse_foreign
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.merging import value_at, with_value, without
+from evenkeel.kube.rest import Rest, RestError
+
+Manifest = dict[str, Any]
+Field = tuple[str, ...]
+
+_VERSION = ("metadata", "resourceVersion")
+_SET_BY_SERVER = (
+    _VERSION,
+    ("metadata", "generation"),
+    ("metadata", "managedFields"),
+    ("metadata", "annotations", "deprecated.daemonset.template.generation"),
+)
+_SHARED_LISTS = (("spec", "taints"), ("metadata", "finalizers"))  # controllers add and remove their own items
+_CAUSE = re.compile(
+    r'unknown field "[\w.\[\]]+"|admission webhook "[\w.-]+"|field is immutable|Go struct field [\w.]+'
+    r"|[\w.\[\]]+: (?:(?:Invalid|Required|Unsupported|Duplicate) value|Forbidden|Not found|Too long)"
+)
+
+
+class Edit(msgspec.Struct, frozen=True):
+    """The difference between two states of an object, as a merge patch in each direction."""
+
+    forward: Manifest = {}
+    backward: Manifest = {}
+
+    @classmethod
+    def between(cls, before: Manifest, after: Manifest) -> Edit:
+        """Return the edit that leads from `before` to `after`."""
+        old, new = without(before, _SET_BY_SERVER), without(after, _SET_BY_SERVER)
+        return cls(_difference(old, new), _difference(new, old))
+
+    def is_in_place(self, current: Manifest, field: Field) -> bool:
+        """Return whether a field that was edited still has its new value in `current`."""
+        old, new, now = (value_at(each, field) for each in (self.backward, self.forward, current))
+        if field in _SHARED_LISTS:
+            return not _minus(_minus(new, old), now) and _minus(_minus(old, new), now) == _minus(old, new)
+        return bool(now == new)
+
+    def inverse(self, current: Manifest, field: Field = ()) -> Any:
+        """Return the merge patch that undoes this edit in `current`, and keeps what others have changed elsewhere."""
+        old, new, now = (value_at(each, field) for each in (self.backward, self.forward, current))
+        if field in _SHARED_LISTS and now != new:
+            return _minus(now, _minus(new, old)) + _minus(_minus(old, new), now) or None
+        if not (isinstance(new, dict) and isinstance(now, dict) and isinstance(old, dict | None)):
+            return old
+        patch = {key: self.inverse(current, (*field, key)) for key in new}
+        is_emptied = all(key in patch and patch[key] is None for key in now)
+        return None if old is None and is_emptied else patch
+
+    def save(self, file: Path) -> None:
+        """Replace `file` in one step with one that only this user can read. Raises `OSError`."""
+        with tempfile.NamedTemporaryFile(dir=file.parent, delete=False) as temporary:
+            temporary.write(msgspec.json.encode(self))
+            temporary.flush()
+            os.fsync(temporary.fileno())
+        Path(temporary.name).replace(file)
+
+
+def _difference(old: Any, new: Any) -> Any:
+    if not (isinstance(old, dict) and isinstance(new, dict)):
+        return new
+    return {key: _difference(old.get(key), new.get(key)) for key in old | new if old.get(key) != new.get(key)}
+
+
+def _minus(items: list[Any] | None, removed: list[Any] | None) -> list[Any]:
+    return [item for item in items or () if item not in (removed or ())]
+
+
+def fields(patch: Manifest, parent: Field = ()) -> Iterator[Field]:
+    """Yield the fields that a merge patch sets or removes. A list is one field."""
+    for key, value in patch.items():
+        if value and isinstance(value, dict):
+            yield from fields(value, (*parent, key))
+        else:
+            yield (*parent, key)
+
+
+def send(rest: Rest, path: str, current: Manifest, patch: Manifest, query: Mapping[str, str] | None = None) -> Manifest:
+    """Patch the object at `path`, and return the result.
+
+    Raises:
+        RestError: The request failed. The status is 409 if the object is no longer as in `current`.
+    """
+    body = with_value(patch, _VERSION, value_at(current, _VERSION))
+    try:
+        response = rest.request("PATCH", path, query, body, content_type="application/merge-patch+json")
+    except RestError as error:
+        if not error.status:
+            raise
+        causes = "".join(f", {cause}" for cause in dict.fromkeys(_CAUSE.findall(str(error))))
+        advice = "`kubectl patch --type=merge --dry-run=server` shows the whole response, which may quote secrets"
+        raise RestError(f"PATCH {path}: status {error.status}{causes}; {advice}", error.status) from None
+    return msgspec.json.decode(response, type=Manifest)
+
+
+@rollback_action("undo-patch")
+def undo(cluster: Cluster, path: str, uid: str, edit_file: str) -> None:
+    """Undo a saved edit, unless its object is gone or another one has taken its name."""
+    rest = Rest.for_cluster(cluster)
+    file = Path(edit_file)
+    if not file.exists():
+        raise RollbackError(f"{file}, which had the earlier values, is gone; restore them by hand")
+    refuse_foreign(file, file.lstat())
+    edit = msgspec.json.decode(file.read_bytes() or b"{}", type=Edit)
+    current = rest.find(path, Manifest) if edit.forward else None
+    if current is not None and current["metadata"]["uid"] == uid:
+        send(rest, path, current, edit.inverse(current))
+    os.truncate(file, 0)  # this also works on a full disk

@@ -1,0 +1,131 @@
+"""Determines which pods a patch, or its rollback, can take out of service."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterable
+from typing import Any, NamedTuple
+
+import msgspec
+
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
+from evenkeel.chaos.faults.changes.edit import Edit, Manifest, fields
+from evenkeel.chaos.safety.blast_radius import LIST_TIMEOUT_S, Footprint
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.node_matching import matches_node_affinity, toleration_matches
+from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.cluster import Node, Taint
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.pod import Pod, PodSpec, PodTemplate
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
+from evenkeel.kube.rest import resource_path
+from evenkeel.kube.selectors import matches_map
+from evenkeel.kube.snapshot.views.rollout import update_bounds
+
+_METADATA = {"metadata.labels", "metadata.annotations"}
+_ROLLOUT = {"spec.template", "spec.strategy", "spec.updateStrategy", "spec.paused"}
+_SETTINGS = {"spec.minReadySeconds", "spec.progressDeadlineSeconds", "spec.revisionHistoryLimit"}
+
+
+def footprints(context: ExperimentContext, before: Manifest, after: Manifest) -> list[Footprint]:
+    """Return the pods that are hit when an object changes from `before` to `after`, and back.
+
+    Raises:
+        ClusterError: The effect of a changed field is not known, or the cluster could not be read.
+    """
+    changed = {".".join(field[:2]) for field in fields(Edit.between(before, after).forward)}
+    rule = _RULES.get((before["apiVersion"], before["kind"]))
+    unknown = changed - rule.known_fields if rule else changed
+    if rule is None or unknown:
+        raise ClusterError(f"can't tell which pods depend on {', '.join(sorted(unknown))} of this {before['kind']}")
+    hit = rule.footprint(context, msgspec.convert(before, rule.model), msgspec.convert(after, rule.model), changed)
+    return [hit] if hit.uids and hit.max_pods > 0 else []
+
+
+def _of_pods(pods: Iterable[Pod], namespace: str = "", max_pods: float = math.inf) -> Footprint:
+    return Footprint(uids={pod.metadata.uid for pod in pods}, namespace=namespace, max_pods=max_pods)
+
+
+def _of_workload(
+    context: ExperimentContext, old: Deployment | StatefulSet, new: Deployment | StatefulSet, changed: set[str]
+) -> Footprint:
+    pods = context.pods(old.namespace, old.spec.selector)
+    if "spec.template" in changed and _leaves_a_service(context, old.namespace, old.spec.template, new.spec.template):
+        return _of_pods(pods, old.namespace)
+    kept = min(desired_replicas(old), desired_replicas(new))
+    if changed & _ROLLOUT:  # the rollback is a rollout too, with the old strategy
+        kept -= max(update_bounds(each, desired_replicas(each)).unavailable for each in (old, new))
+    return _of_pods(pods, old.namespace, desired_replicas(old) - kept if kept > 0 else math.inf)
+
+
+def _leaves_a_service(context: ExperimentContext, namespace: str, old: PodTemplate, new: PodTemplate) -> bool:
+    """Return whether the new pods would be Ready, so that the rollout goes on, but no endpoints of a Service."""
+    return any(
+        _served_ports(service, old.metadata.labels, old.spec) - _served_ports(service, new.metadata.labels, new.spec)
+        for service in context.rest.items(resource_path("services", namespace), Service)
+    )
+
+
+def _served_ports(service: Service, labels: dict[str, str] | None, spec: PodSpec) -> set[int | str | None]:
+    """Return the Service's target ports for which such a pod is an endpoint. One without ports has the port None."""
+    if not matches_map(service.spec.selector, labels or {}):
+        return set()
+    containers = [*(spec.containers or ()), *(spec.init_containers or ())]
+    names = {port.name for container in containers for port in container.ports or ()}
+    targets = [port.target_port for port in service.spec.ports or ()] or [None]
+    return {target for target in targets if not isinstance(target, str) or target in names}
+
+
+def _of_service(context: ExperimentContext, old: Service, new: Service, changed: set[str]) -> Footprint:
+    if not (old.spec.selector and new.spec.selector):
+        raise ClusterError("can't tell which endpoints a Service has without a selector")
+    pods = [pod for pod in context.rest.items(resource_path("pods", old.namespace), Pod) if pod.ready]
+    serving = [pod for pod in pods if not context.is_lost_to_others(pod)]
+    kept = {port for pod in serving for port in _served_ports(new, pod.labels, pod.spec)}
+    return _of_pods((pod for pod in pods if _served_ports(old, pod.labels, pod.spec) - kept), old.namespace)
+
+
+def _of_node(context: ExperimentContext, old: Node, new: Node, changed: set[str]) -> Footprint:
+    """Return the pods that a new taint evicts, and those of DaemonSets that no longer select the node."""
+    others = [node for node in context.cluster_state().nodes if node.name != old.name]
+    if old.schedulable and not new.schedulable and not any(node.ready and node.schedulable for node in others):
+        raise ClusterError("no schedulable node would be left, so no pod of the cluster could be replaced")
+    # A taint that the patch removes comes back with the rollback, when other pods may have moved to the node.
+    old_taints, new_taints = ([t for t in node.spec.taints or () if t.effect == "NoExecute"] for node in (old, new))
+    if any(taint not in new_taints for taint in old_taints):
+        raise ClusterError("can't tell which pods will be evicted when the rollback restores the NoExecute taint")
+    daemon_sets = context.rest.items("/apis/apps/v1/daemonsets", DaemonSet) if "metadata.labels" in changed else []
+    leaving = {each.key for each in daemon_sets if not matches_node_affinity(new, each.spec.template.spec)}
+    query = {"fieldSelector": f"spec.nodeName={old.name}"}
+    return _of_pods(
+        pod
+        for pod in context.rest.items("/api/v1/pods", Pod, query, timeout_s=LIST_TIMEOUT_S)
+        if any(_evicts(taint, pod) for taint in new_taints)
+        or (pod.controller and pod.controller.kind == "DaemonSet" and (pod.namespace, pod.controller.name) in leaving)
+    )
+
+
+def _evicts(taint: Taint, pod: Pod) -> bool:
+    """Source: Kubernetes documentation, "Taints and Tolerations". A block may outlast any `tolerationSeconds`."""
+    toleration = next((each for each in pod.spec.tolerations or () if toleration_matches(each, taint)), None)
+    return toleration is None or toleration.toleration_seconds is not None
+
+
+def _of_pod(context: ExperimentContext, old: Pod, new: Pod, changed: set[str]) -> Footprint:
+    return _of_pods([old], old.namespace)
+
+
+class _Rule(NamedTuple):
+    model: type[Object]
+    known_fields: set[str]
+    footprint: Callable[[ExperimentContext, Any, Any, set[str]], Footprint]
+
+
+_WORKLOAD = {"spec.replicas", *_ROLLOUT, *_SETTINGS, *_METADATA}
+_RULES = {
+    ("apps/v1", "Deployment"): _Rule(Deployment, _WORKLOAD, _of_workload),
+    ("apps/v1", "StatefulSet"): _Rule(StatefulSet, _WORKLOAD, _of_workload),
+    ("v1", "Service"): _Rule(Service, {"spec.selector"}, _of_service),
+    ("v1", "Node"): _Rule(Node, {"spec.unschedulable", "spec.taints", "metadata.labels"}, _of_node),
+    ("v1", "Pod"): _Rule(Pod, {"spec.containers", *_METADATA}, _of_pod),
+}

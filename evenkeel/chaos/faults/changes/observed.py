@@ -1,0 +1,125 @@
+"""A change that a test makes itself, such as `helm upgrade`. Nothing is injected, and nothing is rolled back."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.application import Application, api_path
+from evenkeel.chaos.context.experiment_context import ExperimentContext, is_rolling_out
+from evenkeel.chaos.faults.fault import BlockEnd, Evidence, Fault, Timing, UnprovenError
+from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observers import Steps, Until
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.cluster_history import History
+from evenkeel.chaos.history.follower import MAX_SETTLING_S, Follower
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, allow
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.rest import RestError
+
+POLL_S = 0.5
+
+
+class ObservedChange(Fault):
+    """The application's pods are followed while the test changes it. An instance runs once, and must be closed."""
+
+    title = "observe a change"
+    targets = {"application": "the application that the test changes"}
+    requirements = Requirements(permissions=allow("list", "pods", "", APP_NAMESPACE))
+    timing = Timing(observe_s=(0, MAX_SETTLING_S), healthy_within_s=60)
+
+    def __init__(self) -> None:
+        self.id = "observe"
+        self.observers = (Steps(self._steps), Until(self._is_over))
+        self._follower: Follower | None = None
+        self._specs: dict[Application, Any] = {}
+        self._began = 0.0
+
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        app = context.applications[0]
+        return Victim(app.kind, app.name, app.namespace)
+
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        apps = context.applications
+        self._specs = {app: _spec(context, app) for app in apps}
+        selectors = {_key(app): context.about(app).workload().spec.selector for app in apps}
+        self._follower = Follower(context.rest, History(selectors), nodes=not context.cluster.confined_to)
+        self._follower.start()
+        self._began = time.monotonic()
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        return {}
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Let the block begin. The change comes later, so `finish` asks for its proof."""
+        return True
+
+    def finish(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
+        """Wait for the change to show, which an operator may delay, and then for its end."""
+        since = time.monotonic()
+        unfinished = ""
+        for _ in attempts(end.timeout_s, POLL_S):
+            end.check()
+            if unfinished := self._unfinished(context, since):
+                continue
+            if any(self._was_changed(context, app, end.next_fault) for app in context.applications):
+                return
+            if time.monotonic() > since + self.timing.verify_timeout_s:
+                break
+        if unfinished:
+            raise ClusterError(f"timed out after {end.timeout_s:g} s waiting for the end of the change: {unfinished}")
+        raise UnprovenError(
+            f"nothing happened to the pods of {victim}, apart from what faults did; "
+            "check that the change is not in place already, and that it concerns this application"
+        )
+
+    def close(self) -> None:
+        """Stop following the cluster."""
+        if self._follower is not None:
+            self._follower.stop()
+
+    def _was_changed(self, context: ExperimentContext, app: Application, next_fault: float) -> bool:
+        """Return whether its pods have changed, and a fault is not the only explanation. Faults restore the spec."""
+        assert self._follower is not None
+        with self._follower.lock:
+            history = self._follower.history
+            lost_pods = any(loss.service == _key(app) and loss.began.at < next_fault for loss in history.losses)
+        if lost_pods and not context.is_hit_by_others(app):
+            return True
+        return history.pods_changed > self._began and _spec(context, app) != self._specs[app]
+
+    def _unfinished(self, context: ExperimentContext, since: float) -> str:
+        assert self._follower is not None
+        try:
+            for app in context.applications:
+                if is_rolling_out(context.about(app).workload()):
+                    return f"{app} has not finished its rollout"
+        except RestError as error:
+            return str(error)
+        # An enclosing fault can keep a pod from terminating.
+        hit = [_key(app) for app in context.applications if context.is_hit_by_others(app)]
+        return "" if self._follower.is_settled(since, ignoring=hit) else "pods are still starting or terminating"
+
+    def _is_over(self, observation: Observation) -> bool:
+        has_begun = self._follower is not None and self._follower.history.pods_changed > self._began
+        return has_begun and not self._unfinished(observation.context, self._began)
+
+    def _steps(self, observation: Observation) -> list[Step]:
+        if self._follower is None:
+            return []
+        with self._follower.lock:
+            history = self._follower.history
+            steps = [Step("acted", at, "changed", text) for at, text in history.news if at > self._began]
+            if history.pods_changed > self._began and not history.unsettled():
+                steps.append(Step("recovered", history.pods_changed, "settled", "no pod is starting or terminating"))
+        return steps
+
+
+def _key(app: Application) -> str:
+    return f"{app.namespace}/{app.name}"
+
+
+def _spec(context: ExperimentContext, app: Application) -> Any:
+    return context.rest.get(api_path(app), dict[str, Any]).get("spec")

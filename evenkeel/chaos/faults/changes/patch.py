@@ -1,0 +1,234 @@
+"""A merge patch of any object as a fault. A dry run on the API server shows what it will change."""
+
+from __future__ import annotations
+
+import secrets
+from base64 import b64encode
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from http import HTTPStatus
+from typing import Any
+
+import msgspec
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
+from evenkeel.chaos.faults.changes import edit
+from evenkeel.chaos.faults.changes.edit import Edit, Field, Manifest
+from evenkeel.chaos.faults.changes.footprint import footprints
+from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.fault import BlockEnd, Evidence, Fault, Timing, UnprovenError
+from evenkeel.chaos.faults.observation import Observation
+from evenkeel.chaos.faults.observers import Until
+from evenkeel.chaos.faults.requirements import Requirements
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.chaos.safety.rollback import Rollback, rollback
+from evenkeel.chaos.safety.state import state_directory
+from evenkeel.kube import api_resources
+from evenkeel.kube.api_resources import ApiResource
+from evenkeel.kube.merging import value_at, with_value
+from evenkeel.kube.rest import Rest, RestError
+
+CONFLICT_TIMEOUT_S = 10.0  # for an object that others keep changing
+PATCHED = "patched"
+
+
+@dataclass(frozen=True)
+class NamedObject:
+    """An object of any kind."""
+
+    resource: ApiResource
+    namespace: str
+    name: str
+
+    @classmethod
+    def find(cls, rest: Rest, text: str, default_namespace: str) -> NamedObject:
+        """Return the object that KIND/[NAMESPACE/]NAME names. It may not exist.
+
+        Raises:
+            ValueError: The text has another format, or does not fit the scope of its kind.
+            ClusterError: The cluster has no such kind, or several.
+        """
+        kind, *names = text.split("/")
+        if len(names) not in (1, 2) or not all((kind, *names)):
+            raise ValueError(f"{text!r} names no object: write KIND/NAMESPACE/NAME, or KIND/NAME as for a node")
+        resource = api_resources.find(rest, kind)
+        namespace = names[0] if len(names) == 2 else default_namespace if resource.namespaced else ""
+        if bool(namespace) != resource.namespaced:
+            raise ValueError(f"{text!r}: write {kind}/{'NAMESPACE/' if resource.namespaced else ''}{names[-1]}")
+        return cls(resource, namespace, names[-1])
+
+    @property
+    def path(self) -> str:
+        """The object's API path."""
+        return self.resource.path(self.namespace, self.name)
+
+    @property
+    def workload(self) -> Application | None:
+        """The object as an application, if it is a workload."""
+        is_workload = application.is_workload(self.resource.group, self.resource.kind)
+        return Application(self.resource.kind, self.namespace, self.name) if is_workload else None
+
+    @property
+    def kind(self) -> str:
+        """The kind, with its group if needed: a custom resource may be called Node too."""
+        group, kind = self.resource.group, self.resource.kind
+        return f"{kind}.{group}" if "." in group and not self.workload else kind
+
+
+class Patch(Fault):
+    """An object is patched for the length of a block. An instance runs once."""
+
+    title = "patch an object"
+    targets = {"object": "the object that the test names"}
+    timing = Timing(observe_s=(0, 120), healthy_within_s=240, verify_timeout_s=120)  # pods may have to terminate
+
+    def __init__(self, named: NamedObject, patch: Mapping[str, Any], confined_to: str = "") -> None:
+        self.id = "patch"
+        self._named = named
+        self._patch: Manifest = msgspec.json.decode(msgspec.json.encode(dict(patch)))  # as the server will see it
+        if named.kind == "Secret":  # the server never returns `stringData`
+            for key, text in (self._patch.pop("stringData", None) or {}).items():
+                self._patch = with_value(self._patch, ("data", key), text and b64encode(text.encode()).decode())
+        self._file = state_directory() / f"{secrets.token_hex(8)}.edit"
+        self._before: Manifest = {}
+        self._after: Manifest = {}
+        scope = APP_NAMESPACE if confined_to and named.namespace == confined_to else named.namespace
+        resource = named.resource
+        self.requirements = Requirements(
+            permissions=tuple(
+                Permission(verb, resource.name, resource.group, scope, named.name) for verb in ("get", "patch")
+            )
+        )
+        namespace = named.name if named.kind == "Namespace" else named.namespace
+        self.disruption = Disruption(
+            footprints=lambda context, _: footprints(context, self._before, self._after),
+            # Naming a workload permits its disruption, as for any application.
+            namespaces=lambda _: [namespace] if namespace and not named.workload else [],
+        )
+        self.observers = (Until(_have_rolled_out),)
+
+    def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the object. Raises `UnprovenError` if the patch, or a part of it, would have no effect."""
+        named = self._named
+        _despite_conflicts(lambda: self._dry_run(context.rest))
+        return Victim(
+            named.kind,
+            named.name,
+            named.namespace,
+            nodes=(named.name,) if named.kind == "Node" else (),
+            uids=(self._uid,) if named.kind == "Pod" else (),
+            reason=_names(self._changed_fields()),
+        )
+
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        Edit().save(self._file)
+        arguments = {"path": self._named.path, "uid": self._uid, "edit_file": str(self._file)}
+        return rollback(edit.undo, f"restore {victim}", context.cluster, arguments)
+
+    def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        _despite_conflicts(lambda: self._apply(context.rest))
+
+    def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
+        """Return how far the patch has taken effect, without any value of the object."""
+        return {"state": self._awaited(context) or PATCHED}
+
+    def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        return before != after == {"state": PATCHED}
+
+    def finish(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
+        current = context.rest.find(self._named.path, Manifest)
+        if current is not None and (reverted := self._not_in_place(current)):
+            raise UnprovenError(
+                f"{reverted} of {victim.kind} {victim.name} changed again before the end of the block; "
+                "pause what manages it, such as an operator or an autoscaler, in an enclosing block"
+            )
+
+    @property
+    def _uid(self) -> str:
+        return str(self._before["metadata"]["uid"])
+
+    def _changed_fields(self) -> list[Field]:
+        return [
+            each for each in edit.fields(self._patch) if value_at(self._before, each) != value_at(self._after, each)
+        ]
+
+    def _not_in_place(self, current: Manifest) -> str:
+        made = Edit.between(self._before, self._after)
+        return _names(field for field in self._changed_fields() if not made.is_in_place(current, field))
+
+    def _dry_run(self, rest: Rest) -> None:
+        path, name = self._named.path, f"{self._named.kind} {self._named.name}"
+        current = rest.get(path, Manifest)
+        if self._before and current["metadata"]["uid"] != self._uid:
+            raise UnprovenError(f"{name} was replaced before it could be patched; run the test again")
+        self._after = edit.send(rest, path, current, self._patch, {"dryRun": "All", "fieldValidation": "Strict"})
+        self._before = current
+        changed = self._changed_fields()
+        unchanged = [field for field in edit.fields(self._patch) if field not in changed]
+        if dropped := [each for each in unchanged if not _has(value_at(current, each), value_at(self._patch, each))]:
+            raise UnprovenError(f"the API server ignores {_names(dropped)} in the patch of {name}; leave that out")
+        if not changed:
+            raise UnprovenError(f"the patch changes nothing in {name}, so it would prove nothing; check its values")
+
+    def _apply(self, rest: Rest) -> None:
+        self._dry_run(rest)
+        Edit.between(self._before, self._after).save(self._file)
+        try:
+            self._after = edit.send(rest, self._named.path, self._before, self._patch)
+        except RestError as error:
+            if 400 <= error.status < 500:  # after any other error, the patch may have been applied
+                self._after = self._before
+            raise
+        finally:
+            # The result can differ from the dry run, and the watchdog empties the file if this process is paused.
+            Edit.between(self._before, self._after).save(self._file)
+
+    def _awaited(self, context: ExperimentContext) -> str:
+        """Return what is missing for the patch to be in effect, or an empty string."""
+        current = context.rest.get(self._named.path, Manifest)
+        if self._not_in_place(current) or not self._changed_fields():
+            return "not patched"
+        if (app := self._named.workload) is None:
+            return ""
+        observed = str(value_at(current, ("status", "observedGeneration")))  # not every operator reports it
+        has_seen = int(observed) >= self._after["metadata"]["generation"] if observed.isdigit() else app.is_custom
+        if not has_seen:
+            return "not seen by its controller"
+        workload = application.workload(context.rest, app)
+        left = [] if desired_replicas(workload) else context.pods(app.namespace, workload.spec.selector)
+        return f"{len(left)} pod(s) left" if left else ""
+
+
+def _have_rolled_out(observation: Observation) -> bool:
+    context = observation.context
+    try:
+        return not any(is_rolling_out(context.about(app).workload()) for app in context.applications)
+    except RestError:
+        return False
+
+
+def _has(stored: Any, wanted: Any) -> bool:
+    """Return whether a field has the wanted value, apart from defaults that the server adds and zeros that it omits."""
+    if isinstance(stored, dict) and isinstance(wanted, dict):
+        return all(_has(stored.get(key), value) for key, value in wanted.items())
+    if isinstance(stored, list) and isinstance(wanted, list):
+        return len(stored) == len(wanted) and all(map(_has, stored, wanted))
+    return bool(stored == wanted) or not (stored or wanted)
+
+
+def _names(fields: Iterable[Field]) -> str:
+    return ", ".join(map(".".join, fields))
+
+
+def _despite_conflicts(change: Callable[[], None]) -> None:
+    for _ in attempts(CONFLICT_TIMEOUT_S, every_s=0.1):
+        try:
+            return change()
+        except RestError as error:
+            if error.status != HTTPStatus.CONFLICT:
+                raise
+    return change()

@@ -1,0 +1,368 @@
+"""`chaos.patched` and `chaos.observe` on a real API server. The tests act as its controllers and kubelets."""
+
+from __future__ import annotations
+
+import json
+import logging
+import secrets
+import threading
+import time
+from base64 import b64encode
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.steps import stop_conditions
+from evenkeel.chaos.faults.changes.observed import ObservedChange
+from evenkeel.chaos.faults.changes.patch import Patch
+from evenkeel.chaos.faults.fault import Timing
+from evenkeel.chaos.history import follower
+from evenkeel.chaos.safety import safety_session
+from evenkeel.chaos.safety.monitor import Condition
+from evenkeel.kube import api_resources
+from evenkeel.kube.access import ClusterError
+from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.testing import Chaos
+from tests import apiserver
+
+pytestmark = pytest.mark.integration(waits=True)
+
+Failed = pytest.fail.Exception
+READY = {"conditions": [{"type": "Ready", "status": "True"}]}
+NODE = "/api/v1/nodes/a"
+LABELS = {"app": "web", "tier": "front"}
+CONTAINERS = {"containers": [{"name": "web", "image": "web:1"}], "automountServiceAccountToken": False}
+NEW_TEMPLATE = {"template": {"metadata": {"annotations": {"version": "2"}}}}
+DEFINITION = """
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: queues.GROUP}
+spec:
+  group: GROUP
+  scope: Namespaced
+  names: {kind: Queue, plural: queues}
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+"""
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Settings]:
+    """Yield the settings for a server with two nodes. Its tests share one watchdog."""
+    directory = tmp_path_factory.mktemp("changes")
+    with apiserver.running() as server, pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setenv("EVENKEEL_STATE", str(directory / "state"))
+        server.apply("---".join(DEFINITION.replace("GROUP", group) for group in ("one.example", "two.example")))
+        server.kubectl("wait", "--for=condition=Established", "crd", "--all")
+        settings = Settings(
+            cluster="kubeconfig",
+            kubeconfig=str(server.write_kubeconfig(directory / "kubeconfig", {"token": server.token})),
+            context="test",
+            context_named_by_user=True,
+            profile="kubeadm",
+            allow_disruption=True,
+            run_directory=str(directory / "run"),
+        )
+        rest = Rest.for_cluster(settings.open_cluster())
+        for name in "ab":
+            rest.post("/api/v1/nodes", {"metadata": {"name": name}, "status": READY})
+            rest.merge(f"/api/v1/nodes/{name}", {"spec": {"taints": None}})
+        yield settings
+        runner.clean_up(settings)
+
+
+@dataclass
+class Shop:
+    """A namespace with the Deployment and the Service `web`, whose pods are on the node `a`."""
+
+    rest: Rest
+    namespace: str
+
+    @property
+    def app(self) -> str:
+        return f"{self.namespace}/web"
+
+    @property
+    def deployment(self) -> str:
+        return resource_path("apps/v1/deployments", self.namespace, "web")
+
+    def create(self, collection: str, name: str = "web", **content: Any) -> str:
+        self.rest.post(resource_path(collection, self.namespace), {"metadata": {"name": name}, **content})
+        return resource_path(collection, self.namespace, name)
+
+    def read(self, path: str) -> dict[str, Any]:
+        return self.rest.get(path, dict[str, Any])
+
+    def pods(self) -> list[str]:
+        path = resource_path("pods", self.namespace)
+        return [f"{path}/{pod['metadata']['name']}" for pod in self.read(path)["items"]]
+
+    def roll_out(self) -> None:
+        """Report the Deployment's generation as seen, and then replace all of its pods."""
+        deployment, old = self.read(self.deployment), self.pods()
+        count, generation = deployment["spec"]["replicas"], deployment["metadata"]["generation"]
+        self.rest.merge(f"{self.deployment}/status", {"status": {"observedGeneration": generation}})
+        time.sleep(0.3 if old else 0)
+        owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "1", "controller": True}
+        for _ in range(count):
+            name = f"web-{secrets.token_hex(4)}"
+            metadata = {"name": name, "labels": LABELS, "ownerReferences": [owner]}
+            pod = self.create("pods", name, metadata=metadata, spec={**CONTAINERS, "nodeName": "a"})
+            self.rest.merge(f"{pod}/status", {"status": {"phase": "Running", **READY}})
+        for pod in old:
+            self.rest.delete(pod, body={"gracePeriodSeconds": 0})
+        counts = dict.fromkeys(("replicas", "readyReplicas", "availableReplicas", "updatedReplicas"), count)
+        self.rest.merge(f"{self.deployment}/status", {"status": counts})
+
+    def upgrade(self) -> None:
+        self.rest.merge(f"{self.deployment}/status", {"status": {"updatedReplicas": 0}})
+        self.rest.merge(self.deployment, {"spec": NEW_TEMPLATE})
+
+    @contextmanager
+    def controlled(self, every_s: float = 0.2) -> Iterator[None]:
+        """Roll out each new generation from a thread."""
+        ended = threading.Event()
+
+        def control() -> None:
+            while not ended.wait(every_s):
+                deployment = self.read(self.deployment)
+                if deployment["status"]["observedGeneration"] < deployment["metadata"]["generation"]:
+                    self.roll_out()
+
+        thread = threading.Thread(target=control)
+        thread.start()
+        try:
+            yield
+        finally:
+            ended.set()
+            thread.join()
+
+
+@pytest.fixture
+def shop(cluster: Settings) -> Shop:
+    shop = Shop(Rest.for_cluster(cluster.open_cluster()), f"shop-{secrets.token_hex(4)}")
+    shop.rest.post("/api/v1/namespaces", {"metadata": {"name": shop.namespace}})
+    shop.create("serviceaccounts", "default")
+    shop.create("services", spec={"selector": LABELS, "ports": [{"port": 80}]})
+    template = {"metadata": {"labels": LABELS}, "spec": CONTAINERS}
+    selector = {"matchLabels": {"app": "web"}}
+    shop.create("apps/v1/deployments", spec={"replicas": 2, "selector": selector, "template": template})
+    shop.roll_out()
+    return shop
+
+
+@pytest.fixture
+def chaos(cluster: Settings, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[Chaos]:
+    monkeypatch.setattr(Patch, "timing", Timing(settle_s=0, healthy_within_s=30))
+    monkeypatch.setattr(ObservedChange, "timing", Timing(observe_s=(0, 30), settle_s=0, verify_timeout_s=1))
+    monkeypatch.setattr(follower, "SETTLE_S", 0.2)
+    yield Chaos(cluster, request)
+
+
+@pytest.fixture
+def accepting(chaos: Chaos, cluster: Settings, request: pytest.FixtureRequest) -> Chaos:
+    return Chaos(replace(cluster, accept_outage=True), request)
+
+
+@pytest.fixture
+def result(request: pytest.FixtureRequest) -> Callable[[], Any]:
+    return lambda: request.node.user_properties[-1][1]
+
+
+def test_a_kind_is_found_by_each_of_its_names_unless_that_is_ambiguous(shop: Shop) -> None:
+    for name in ("Deployment", "deployments", "deploy", "deployment.apps"):
+        assert api_resources.find(shop.rest, name).path(shop.namespace, "web") == shop.deployment
+    assert api_resources.find(shop.rest, "queue.two.example").group == "two.example"
+    for name in ("queue", "deployment.batch", "scale"):
+        with pytest.raises(ClusterError):
+            api_resources.find(shop.rest, name)
+
+
+def test_a_workload_has_no_pod_within_a_block_that_scales_it_to_zero(shop: Shop, accepting: Chaos) -> None:
+    with shop.controlled():
+        with accepting.patched(f"deployment/{shop.app}", {"spec": {"replicas": 0}}):
+            assert shop.pods() == []
+        assert len(shop.pods()) == 2
+
+
+@pytest.mark.parametrize("spec", [{"replicas": 1}, NEW_TEMPLATE])
+def test_a_patch_that_leaves_a_pod_needs_no_accepted_outage(shop: Shop, chaos: Chaos, spec: Any) -> None:
+    before = shop.read(shop.deployment)["spec"]
+    with shop.controlled(), chaos.patched(f"deployment/{shop.app}", {"spec": spec}) as change:
+        assert shop.read(shop.deployment)["status"]["observedGeneration"] == 2
+        change.wait_for_recovery(within_s=30)
+    assert shop.read(shop.deployment)["spec"] == before
+
+
+@pytest.mark.parametrize(
+    ("name", "spec"),
+    [
+        ("deployment/web", {"replicas": 0}),
+        ("deployment/web", {**NEW_TEMPLATE, "strategy": {"type": "Recreate", "rollingUpdate": None}}),
+        ("deployment/web", {"template": {"metadata": {"labels": {"tier": "back"}}}}),
+        ("service/web", {"selector": {"tier": "back"}}),
+        ("service/web", {"ports": [{"port": 81}]}),
+        ("node/a", {"taints": [{"key": "out", "effect": "NoExecute"}]}),
+    ],
+)
+def test_a_patch_that_may_cause_an_outage_is_refused(shop: Shop, chaos: Chaos, name: str, spec: Any) -> None:
+    with pytest.raises(Failed, match="--accept-outage"), chaos.patched(name, {"spec": spec}, app=shop.app):
+        raise AssertionError
+
+
+def test_the_last_schedulable_node_is_not_cordoned(shop: Shop, chaos: Chaos) -> None:
+    cordon = {"spec": {"unschedulable": True}}
+    with chaos.patched("node/a", cordon):
+        with pytest.raises(Failed, match="--accept-outage"), chaos.patched("node/b", cordon):
+            raise AssertionError
+        assert shop.read(NODE)["spec"]["unschedulable"]
+    assert "unschedulable" not in shop.read(NODE)["spec"]
+
+
+@pytest.mark.parametrize("name", ["service/{}/web", "namespace/{}"])
+def test_only_a_named_workload_permits_its_namespace(shop: Shop, accepting: Chaos, name: str) -> None:
+    label = {"metadata": {"labels": {"a": "b"}}}
+    with pytest.raises(Failed, match=r"disruption\.namespaces"), accepting.patched(name.format(shop.namespace), label):
+        raise AssertionError
+
+
+def test_the_rollback_restores_only_what_the_patch_touched(shop: Shop, accepting: Chaos) -> None:
+    spec = {"size": 1, "zones": ["a"], "tls": {"on": True}, "owner": "x"}
+    path = shop.create("one.example/v1/queues", apiVersion="one.example/v1", kind="Queue", spec=spec)
+    patch = {"size": 2, "zones": ["b"], "tls": None, "owner": "x", "own": {"a": {"b": 1}}, "shared": {"a": 1}}
+    others = {"owner": "y", "shared": {"b": 2}}
+    with accepting.patched("queue.one.example/web", {"spec": patch}, app=shop.app):
+        shop.rest.merge(path, {"spec": others})
+    assert shop.read(path)["spec"] == spec | others
+
+
+def test_the_rollback_removes_what_the_server_has_added_for_the_patch(shop: Shop, accepting: Chaos) -> None:
+    path = resource_path("services", shop.namespace, "web")
+    before = shop.read(path)["spec"]
+    with accepting.patched("svc/web", {"spec": {"type": "NodePort"}}, app=shop.app):
+        assert shop.read(path)["spec"]["ports"][0]["nodePort"]
+    assert shop.read(path)["spec"] == before
+
+
+def test_a_taint_that_others_add_outlasts_the_rollback(shop: Shop, chaos: Chaos) -> None:
+    own, other = ({"key": key, "effect": "PreferNoSchedule"} for key in ("own", "other"))
+    with chaos.patched("node/a", {"spec": {"taints": [own]}}):
+        shop.rest.merge(NODE, {"spec": {"taints": [own, other]}})
+    assert shop.read(NODE)["spec"]["taints"] == [other]
+
+
+def test_another_object_of_the_same_name_is_left_alone(shop: Shop, accepting: Chaos) -> None:
+    path = shop.create("configmaps", data={"mode": "old"})
+    with accepting.patched("cm/web", {"data": {"mode": "new"}}, app=shop.app):
+        shop.rest.delete(path)
+        shop.create("configmaps", data={"mode": "new"})
+    assert shop.read(path)["data"] == {"mode": "new"}
+
+
+@pytest.mark.parametrize(
+    "patch",
+    [
+        {"spec": {"replicas": 2, "paused": False}},
+        {"spec": {"replica": 1, "minReadySeconds": 1}},
+        {"spec": {"minReadySeconds": 1}, "status": {"replicas": 7}},
+    ],
+)
+def test_a_patch_without_its_whole_effect_is_not_made(shop: Shop, accepting: Chaos, patch: Any) -> None:
+    before = shop.read(shop.deployment)
+    with pytest.raises(Failed), accepting.patched(f"deployment/{shop.app}", patch):
+        raise AssertionError
+    assert shop.read(shop.deployment) == before
+
+
+def test_a_patch_that_others_revert_is_unproven(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:
+    with pytest.raises(Failed), chaos.patched("node/a", {"metadata": {"labels": {"pool": "old"}}}):
+        shop.rest.merge(NODE, {"metadata": {"labels": {"pool": None}}})
+    assert result()["injected"]
+    assert not result()["proof"].get("proven")
+
+
+def test_no_value_reaches_the_journal_the_log_or_the_report(
+    shop: Shop, accepting: Chaos, cluster: Settings, request: pytest.FixtureRequest, caplog: pytest.LogCaptureFixture
+) -> None:
+    caplog.set_level(logging.DEBUG)
+    texts = [secrets.token_hex(6), secrets.token_hex(6)]
+    encoded = [b64encode(text.encode()).decode() for text in texts]
+    path = shop.create("secrets", data={"a": encoded[0]})
+    patch = {"stringData": {"a": texts[1]}}
+    with accepting.patched("secret/web", patch, app=shop.app):
+        assert shop.read(path)["data"] == {"a": encoded[1]}
+        journal = safety_session.for_cluster(cluster.open_cluster()).journal
+        file = Path(journal.pending()[0].rollback.args["edit_file"])
+        assert file.stat().st_mode & 0o077 == 0
+    assert shop.read(path)["data"] == {"a": encoded[0]}
+    with pytest.raises(Failed, match="typo"), accepting.patched("secret/web", {**patch, "typo": 1}, app=shop.app):
+        raise AssertionError  # the server's response quotes the whole object
+    kept = journal.path.read_text() + file.read_text() + caplog.text + json.dumps(request.node.user_properties)
+    assert [value for value in (*texts, *encoded) if value in kept] == []
+
+
+def test_an_observed_change_lasts_until_its_rollout_ends(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:
+    old = set(shop.pods())
+    with shop.controlled(every_s=2):
+        with chaos.observe(app=shop.app) as change:
+            shop.upgrade()
+        assert old.isdisjoint(shop.pods())
+    losses = [phase["since_injection_s"] for phase in result()["phases"] if phase["event"] == "changed"]
+    assert len(losses) == 2
+    assert max(losses) < change.times.rollback_started - change.times.injected
+
+
+def test_pods_that_the_test_replaces_are_a_change(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:
+    with chaos.observe(app=shop.app):
+        shop.roll_out()
+    assert result()["verdict"] == "pass"
+
+
+def test_an_upgrade_that_reaches_no_pod_is_unproven(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:
+    with pytest.raises(Failed), chaos.observe(app=shop.app):
+        shop.rest.merge(shop.deployment, {"metadata": {"labels": {"chart": "2"}}})
+    assert result()["injected"]
+    assert not result()["proof"].get("proven")
+
+
+@pytest.mark.parametrize("upgraded", [True, False])
+def test_a_nested_fault_neither_hides_nor_replaces_the_change(
+    shop: Shop, chaos: Chaos, result: Callable[[], Any], upgraded: bool
+) -> None:
+    with suppress(Failed), shop.controlled(), chaos.observe(app=shop.app):
+        with chaos.patched(f"deployment/{shop.app}", {"spec": {"replicas": 1}}) as scaled:
+            scaled.wait_for_recovery(within_s=30)
+        if upgraded:
+            shop.upgrade()
+    assert result()["verdict"] == ("pass" if upgraded else "unknown")
+
+
+def test_a_rollout_that_never_ends_fails(
+    shop: Shop, chaos: Chaos, result: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(ObservedChange, "timing", Timing(observe_s=(0, 0.5), healthy_within_s=0))
+    with pytest.raises(Failed), chaos.observe(app=shop.app):
+        shop.upgrade()
+    assert result()["verdict"] == "fail"
+
+
+def test_a_stop_condition_ends_the_wait_for_a_rollout(
+    shop: Shop, chaos: Chaos, result: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    upgraded: list[float] = []
+    alert = Condition("alert", lambda: "firing" if upgraded and time.monotonic() > upgraded[0] + 1 else "")
+    monkeypatch.setattr(stop_conditions, "on_prometheus", lambda _: [alert])
+    with suppress(Failed), chaos.observe(app=shop.app):
+        shop.upgrade()
+        upgraded.append(time.monotonic())
+    assert {check["name"]: check["verdict"] for check in result()["checks"]} == {"stop-condition": "fail"}
