@@ -57,6 +57,7 @@ class Lab(Cluster):
 
     def __init__(self, spec: LabSpec) -> None:
         self.spec = spec
+        self._timers: dict[str, set[str]] = {}  # those that this handle has started, by node
         self.kubeconfig = spec.home.kubeconfig
         self.kubernetes = spec.artifacts.kubernetes
         self.timings = spec.topology.timings
@@ -163,10 +164,15 @@ class Lab(Cluster):
 
     def change_node(self, node: str, fault: str, script: str, rollback_script: str) -> None:
         timer.start(self._machine(node), fault, rollback_script)
+        self._timers.setdefault(node, set()).add(fault)
         self._machine(node).check_output(script)
 
     def restore_node(self, node: str, fault: str, rollback_script: str) -> None:
         timer.roll_back(self._machine(node), fault, rollback_script, lambda _: None, self.is_off)
+
+    def renew_timers(self, node: str) -> None:
+        if node in self._timers:
+            self._machine(node).check_output(timer.renewal_script(sorted(self._timers[node])))
 
     def kill(self, node: str, process: str, signal: str = "KILL") -> list[int]:
         return processes.kill(self._machine(node), process, signal)

@@ -96,6 +96,7 @@ def entered(block: Block, *, start: bool, record: Callable[[Block], None]) -> It
     try:
         with block.opened():
             block.prepare()
+            block.require_sustainable()
             if start:
                 _inject(block)
             yield FaultBlock(block)

@@ -20,7 +20,7 @@ from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.context.experiment_context import OtherFaults
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.steps import injection, preparation, recovery, stop_conditions
+from evenkeel.chaos.experiment.steps import injection, preparation, recovery, stop_conditions, sustaining
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
@@ -68,6 +68,7 @@ class Block:
         self._own_conditions = conditions
         self._stack = _Stack()
         self._watching = ExitStack()
+        self._sustainer = sustaining.Sustainer(run)
         self._earlier_entries: frozenset[int] = frozenset()  # of the journal: they belong to enclosing blocks
         self._inner_runs: list[ExperimentRun] = []  # finished ones whose health was left to this block
         self._aborted = False  # nothing is left to do but the rollback
@@ -103,6 +104,12 @@ class Block:
             preparation.start_observer(run)
             self._prepare()
 
+    def require_sustainable(self) -> None:
+        """Check that the prepared fault can last as long as the caller's code."""
+        with self._step():
+            if reason := sustaining.why_not_sustainable(self.run):
+                raise preparation.NotStartedError(reason)
+
     def recheck(self) -> None:
         """Check that the victim may still be hit. Call this if time has passed since `prepare`."""
         with self._step():
@@ -116,6 +123,7 @@ class Block:
             conditions = self._conditions()
             stop_conditions.require_clear(conditions)
             self._watching.enter_context(self.run.monitor.watching(conditions, self._roll_back_for_caller))
+            self._sustainer.start()
             injection.inject(self.run)
             self._verify()
 
@@ -131,6 +139,7 @@ class Block:
             if self._stopped:
                 return
             self._stopped = True
+            self._sustainer.confirm()
             self._watching.close()
             if run.monitor.trigger is not None:
                 run.cut_short = True
@@ -171,6 +180,7 @@ class Block:
     def _clean_up(self) -> None:
         run = self.run
         run.observer.stop()
+        self._sustainer.close()
         if run.session is not None:
             failed = run.session.clean_up(keep=self._earlier_entries).failed
             run.problems += [f"not undone: {text}; run `evenkeel cluster heal`" for text in failed]

@@ -7,7 +7,7 @@ direct subclass of `Fault`. Faults share behavior by listing the same observers,
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
@@ -36,6 +36,16 @@ class Timing:
     verify_timeout_s: float = 30.0  # for the evidence to show the injection
 
 
+@dataclass(frozen=True)
+class Persistence:
+    """How to tell that a fault is still in place. A block can't pass if its fault has ended before the rollback."""
+
+    is_in_place: Callable[[ExperimentContext, Victim], bool] | None = None
+    """A function for a fault whose proof a recovery can change. Without one, `verify` must still succeed."""
+    ends_by_itself: Callable[[ExperimentContext, Victim], bool] = lambda context, victim: False
+    """A function that says whether an early end is by design. The fault then runs only as an experiment."""
+
+
 class Fault(ABC):
     """One kind of failure that can be injected into a cluster. A fault is stateless: its state is in the `Victim`.
 
@@ -56,6 +66,7 @@ class Fault(ABC):
     timing: Timing = Timing()
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()
+    persistence: Persistence | None = None  # None for an event, such as a kill, as opposed to a state
 
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -14,7 +14,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, replacements
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault import Evidence, all_changed
+from evenkeel.chaos.faults.fault import Evidence, Persistence, all_changed
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.blast_radius import Footprint
@@ -100,6 +100,14 @@ SOAK_SAFE_NODE_DISRUPTION = dataclasses.replace(NODE_DISRUPTION, soak_safe=True)
 def boot_ids(context: ExperimentContext, victim: Victim) -> Evidence:
     """Return the kernel's boot id for each of the victim's nodes, or "off"."""
     return {f"boot id of {node}": context.cluster.boot_id(node) or "off" for node in victim.nodes}
+
+
+def are_off(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether each of the victim's machines is off, or has left the cluster."""
+    return all(not context.cluster.boot_id(node) or context.cluster.is_gone(node) for node in victim.nodes)
+
+
+POWERED_OFF = Persistence(are_off, ends_by_itself=lambda context, victim: not context.cluster.can_keep_nodes_off)
 
 
 def have_rebooted(before: Evidence, after: Evidence) -> bool:

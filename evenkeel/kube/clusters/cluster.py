@@ -191,6 +191,11 @@ class Cluster(ABC):
         """Whether commands run on nodes through privileged pods, which needs additional permissions."""
         return False
 
+    @property
+    def can_keep_nodes_off(self) -> bool:
+        """Whether a node stays off after `power_off`, instead of booting again by itself."""
+        return True
+
     def reference(self) -> Mapping[str, str]:
         """Return the strings from which `clusters.reopen` rebuilds this handle. They contain no secrets."""
         return {
@@ -287,6 +292,9 @@ class Cluster(ABC):
         Requires `Capability.NODE_EXEC`.
         """
         raise self._unsupported(Capability.NODE_EXEC)
+
+    def renew_timers(self, node: str) -> None:  # noqa: B027 optional hook
+        """Restart the timeouts of the rollback timers that this handle has started on the node, if any still run."""
 
     def kill(self, node: str, process: str, signal: str = "KILL") -> list[int]:
         """Signal the node's processes with exactly this name, and return their PIDs on the node.

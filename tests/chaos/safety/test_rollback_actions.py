@@ -27,6 +27,7 @@ ACTION_NAMES = {
     "delete-webhook",
     "free-etcd-space",
     "power-on-nodes",
+    "reconnect-pod",
     "release-lease",
     "remove-edge-filters",
     "remove-link-impairment",
@@ -51,6 +52,7 @@ ACTION_NAMES = {
     "start-prometheus",
     "stop-load-generator",
     "stop-resource-hog",
+    "thaw-pod",
     "uncordon-node",
     "uninstall-keda",
 }

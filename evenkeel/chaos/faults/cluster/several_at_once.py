@@ -12,7 +12,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import During, SingleLeader
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Steps, Until
@@ -100,6 +100,10 @@ class SeveralAtOnce(Fault):
     checks = (
         SingleLeader(),
         During(lambda observation: [one_at_a_time(observation)] if _is_rolling(observation) else [], pollers=(NODES,)),
+    )
+    persistence = Persistence(
+        lambda context, victim: victim.target != PAIR_TARGET or node_failures.are_off(context, victim),
+        lambda context, victim: victim.target == PAIR_TARGET and not context.cluster.can_keep_nodes_off,
     )
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

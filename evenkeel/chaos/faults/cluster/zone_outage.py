@@ -42,6 +42,7 @@ class ZoneOutage(Fault):
     timing = Timing(observe_s=(8, 460), healthy_within_s=240)
     observers = (Steps(node_failures.untimed_failure_steps), Until(node_failures.all_nodes_became_not_ready))
     checks = (SingleLeader(),)
+    persistence = node_failures.POWERED_OFF
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         zones: dict[str, list[str]] = defaultdict(list)

@@ -12,7 +12,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, node_files
 from evenkeel.chaos.faults.control_plane import certificates
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.node_files import shell
@@ -70,6 +70,7 @@ class CertificateExpiry(Fault):
     disruption = Disruption(safeguards=(partial(elections.require_standby, component=API_SERVER),))
     timing = Timing(observe_s=(5, 30), verify_timeout_s=60.0)
     checks = (AuditDetects("SYS-17", Stage.BEFORE_EFFECT), AfterRollback(check_renewed))
+    persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         addresses = {node.name: node.address for node in context.cluster.nodes()}

@@ -11,7 +11,7 @@ from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import check_api_outage
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
@@ -42,6 +42,7 @@ class ControlPlaneDown(Fault):
     )
     timing = Timing(observe_s=(8, 8), settle_s=12)  # nothing recovers before the rollback
     checks = (SingleLeader(), AfterRollback(check_api_outage))
+    persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the API servers' nodes as `members`. They are not `nodes`, because other pods keep running.

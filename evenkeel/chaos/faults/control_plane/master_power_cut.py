@@ -32,6 +32,7 @@ class ControlPlanePowerCut(Fault):
     timing = Timing(observe_s=(8, 90))
     observers = (Steps(node_failures.failure_steps), Until(node_failures.all_nodes_became_not_ready))
     checks = (SingleLeader(),)
+    persistence = node_failures.POWERED_OFF
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         return node_failures.control_plane_node(context, leads_etcd=target == "leader")

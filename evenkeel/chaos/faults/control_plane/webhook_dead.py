@@ -15,7 +15,7 @@ from evenkeel.chaos.clients.probes.api_server import api_target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.control_plane import helper_webhook
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Probe
@@ -75,6 +75,7 @@ class WebhookDead(Fault):
     timing = Timing(observe_s=(8, 60))
     observers = (Probe(pod_creation_targets),)
     checks = (AuditDetects("SYS-23", Stage.BEFORE_INJECTION), AfterRollback(check_admission))
+    persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         name = f"evenkeel-webhook-{secrets.token_hex(4)}"

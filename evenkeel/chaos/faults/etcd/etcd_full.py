@@ -14,7 +14,7 @@ from evenkeel.chaos.faults import node_files, static_pods
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, EtcdUnavailableError
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.requirements import Requirements
@@ -62,6 +62,7 @@ class EtcdFull(Fault):
     )
     timing = Timing(observe_s=(3, 15), healthy_within_s=240)
     checks = (AuditDetects("SYS-11", Stage.IN_EFFECT), AfterRollback(check_writes_and_alarms))
+    persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         return members.select_pod(context, target)

@@ -10,7 +10,7 @@ from evenkeel.chaos.faults import static_pods
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.requirements import Requirements
@@ -33,6 +33,11 @@ def check_api_outage(context: ExperimentContext, victim: Victim, record: Injecti
     return [record.check_rejected("api-write"), *(record.check_recovery(target) for target in API_PROBES)]
 
 
+def are_stopped(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether etcd runs on none of the victim's nodes."""
+    return all(members.pid(context.cluster, node) == ABSENT_EVIDENCE for node in victim.nodes)
+
+
 class EtcdQuorumLoss(Fault):
     """etcd loses its quorum.
 
@@ -51,6 +56,7 @@ class EtcdQuorumLoss(Fault):
     )
     timing = Timing(observe_s=(7, 15), healthy_within_s=240, settle_s=12)
     checks = (AfterRollback(check_fast_failure), AfterRollback(check_api_outage))
+    persistence = Persistence(are_stopped)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         leader = members.leader_node(context.cluster)

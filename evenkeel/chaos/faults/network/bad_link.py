@@ -11,7 +11,7 @@ from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.clients.prober.latency import latency_quantiles
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Steps
@@ -73,6 +73,7 @@ class BadLink(Fault):
     timing = Timing(observe_s=(15, 40), healthy_within_s=60)
     observers = (Steps(node_failures.failure_steps),)
     checks = (AfterRollback(check_errors_and_latency),)
+    persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the busiest worker's link. It has no replicas, because no pod needs to be replaced."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import SingleLeader
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Poll, Steps
@@ -68,6 +68,7 @@ class BalancerKill(Fault):
     timing = Timing(observe_s=(6, 60), healthy_within_s=60)
     observers = (Poll(vip_poller), Steps(failover_steps))
     checks = (SingleLeader(),)
+    persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         holders = context.cluster.active_balancers()

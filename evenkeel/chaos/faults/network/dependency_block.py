@@ -24,6 +24,7 @@ class DependencyBlock(Fault):
     requirements = edge_filters.REQUIREMENTS
     disruption = edge_filters.DISRUPTION
     timing = edge_filters.TIMING
+    persistence = edge_filters.PERSISTENCE
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         return edge_filters.select(context, Impairment.BLOCK)

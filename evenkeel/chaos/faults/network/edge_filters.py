@@ -11,7 +11,7 @@ from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT
 from evenkeel.chaos.context.edges import EDGE_FORMAT, ResolvedEdge
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import Evidence, Timing
+from evenkeel.chaos.faults.fault import Evidence, Persistence, Timing
 from evenkeel.chaos.faults.network import edge_resolution
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
@@ -41,6 +41,12 @@ def caller_namespaces(victim: Victim) -> list[str]:
     return sorted({edge.caller.namespace for edge in victim.edges})
 
 
+def are_filtered(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether all of the victim's pods that still exist have their filters."""
+    return all(state.hit_packets for state in read_states(context, victim).values())
+
+
+PERSISTENCE = Persistence(are_filtered)
 REQUIREMENTS = Requirements(
     capabilities={Capability.NODE_EXEC},
     # A dependency may be in any namespace.
@@ -66,14 +72,19 @@ def select(context: ExperimentContext, impairment: Impairment) -> Victim:
     edges = tuple(edge_resolution.resolve(context, edge, impairment) for edge in context.edges)
     pods = {pod.uid: pod for edge in edges for pod in edge.pods}
     nodes = tuple(sorted({pod.node for pod in pods.values()}))
+    require_tools(context, nodes)
+    kind = "Edge" if len(edges) == 1 else "Edges"
+    return Victim(kind, ", ".join(map(str, edges)), nodes=nodes, uids=tuple(pods), edges=edges)
+
+
+def require_tools(context: ExperimentContext, nodes: Sequence[str]) -> None:
+    """Raise `NoVictimError` if a node lacks a program that filters in pods need."""
     for node in () if context.cluster.dry_run else nodes:
         if missing := shell(context.cluster, node, pod_filter.MISSING_TOOLS_SCRIPT).split():
             packages = ", ".join(pod_filter.TOOLS[tool] for tool in missing)
             raise NoVictimError(
                 f"node {node} has no {', '.join(missing)}, so a pod's packets can't be filtered: install {packages}"
             )
-    kind = "Edge" if len(edges) == 1 else "Edges"
-    return Victim(kind, ", ".join(map(str, edges)), nodes=nodes, uids=tuple(pods), edges=edges)
 
 
 def inject(context: ExperimentContext, victim: Victim, script: Callable[[Mapping[str, Groups]], str]) -> None:

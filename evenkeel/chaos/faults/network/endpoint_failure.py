@@ -14,7 +14,7 @@ from urllib.request import urlopen
 
 from evenkeel.base.confidentiality.redact import address
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.node_files import shell
@@ -135,6 +135,7 @@ class EndpointFailure(Fault):
     timing = Timing(observe_s=(20, 75))
     observers = (Poll(responding_pods_poller), Steps(readmission_steps))
     checks = (AfterRollback(check_external_clients),)
+    persistence = Persistence(ends_by_itself=lambda context, victim: True)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         ready = app_pods.ready_pods(context)

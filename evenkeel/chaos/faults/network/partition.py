@@ -12,7 +12,7 @@ import msgspec
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import SingleLeader
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
@@ -22,6 +22,13 @@ from evenkeel.kube.clusters.cluster import Capability, Cluster, Direction
 
 LINK_VICTIM_KIND = "Link"  # the kind of victim for one node whose network link goes down
 DIRECTION_BY_VICTIM_KIND: Mapping[str, Direction] = {"Network": Direction.BOTH, "Inbound": Direction.IN}
+
+
+def is_partitioned(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether the victim's nodes are still cut off."""
+    if victim.kind == LINK_VICTIM_KIND:
+        return not context.cluster.link_is_up(victim.node)
+    return context.cluster.dropped_packets() > 0
 
 
 class Partition(Fault):
@@ -49,6 +56,7 @@ class Partition(Fault):
     timing = Timing(observe_s=(8, 120), healthy_within_s=60, settle_s=12)
     observers = (Steps(node_failures.failure_steps), Until(node_failures.all_nodes_became_not_ready))
     checks = (SingleLeader(),)
+    persistence = Persistence(is_partitioned)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         if target == "worker":

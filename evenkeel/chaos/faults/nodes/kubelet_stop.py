@@ -10,7 +10,7 @@ import time
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, replacements
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
@@ -54,6 +54,7 @@ class KubeletStop(Fault):
     disruption = node_failures.SOAK_SAFE_NODE_DISRUPTION
     timing = Timing(observe_s=(15, 90), verify_timeout_s=120.0)
     observers = (Steps(node_failures.failure_steps), Until(pods_replaced))
+    persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return a service of the busiest worker. It has no replicas, because running pods need no replacement."""

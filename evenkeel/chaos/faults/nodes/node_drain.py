@@ -8,7 +8,7 @@ from __future__ import annotations
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, replacements
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evictable, uncordon
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Steps
@@ -47,6 +47,11 @@ def node_emptied_steps(observation: Observation) -> list[Step]:
     return [Step("acted", emptied, "node-emptied", f"the last pod of the application left {observation.victim.node}")]
 
 
+def is_cordoned(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether the node takes no new pods. An autoscaler may have removed it."""
+    return all(node.spec.unschedulable for node in context.nodes() if node.name == victim.node)
+
+
 class NodeDrain(Fault):
     """A worker is drained.
 
@@ -74,6 +79,7 @@ class NodeDrain(Fault):
     timing = Timing(healthy_within_s=240)
     # The budgets set the pace of the evictions, so the replacement has no time limit.
     observers = (Steps(node_failures.untimed_failure_steps), Steps(node_emptied_steps))
+    persistence = Persistence(is_cordoned)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         return node_failures.busiest_worker(context)

@@ -27,6 +27,7 @@ class NodePowerCut(Fault):
     disruption = node_failures.SOAK_SAFE_NODE_DISRUPTION
     timing = Timing(observe_s=(8, 460))
     observers = (Steps(node_failures.failure_steps),)
+    persistence = node_failures.POWERED_OFF
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         return node_failures.busiest_worker(context)

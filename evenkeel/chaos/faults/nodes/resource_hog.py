@@ -18,7 +18,7 @@ from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.nodes import inodes, neighbours
 from evenkeel.chaos.faults.observation import Observation, Step
@@ -92,6 +92,12 @@ def check_cannot_start(observation: Observation) -> Check:
     return checked("node-was-full", not started, f"pod {victim.tag} {outcome}, on {victim.node}")
 
 
+def is_exhausting(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether a CPU hog still runs, or no pod can start for lack of inodes. The other hogs are meant to end."""
+    running = helper_pods.pod_state(context.pod(NAMESPACE, victim.tag)) == "Running"
+    return {CPU_TARGET: running, INODES_TARGET: not running}.get(victim.target, True)
+
+
 class ResourceHog(Fault):
     """A noisy neighbour exhausts a worker's resources.
 
@@ -121,6 +127,7 @@ class ResourceHog(Fault):
         Steps(hog_steps),
     )
     checks = (During(check_isolation, pollers=(neighbours.POLLER_NAME, helper_pods.role_poller_name(HOG_POD_ROLE))),)
+    persistence = Persistence(is_exhausting)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         if target == CPU_TARGET:

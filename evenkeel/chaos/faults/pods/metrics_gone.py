@@ -16,7 +16,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Poll, Steps
@@ -113,6 +113,7 @@ class MetricsGone(Fault):
     timing = Timing(observe_s=(20, 90), verify_timeout_s=60.0)
     observers = (Poll(autoscaled.scaling_poller), Steps(autoscaler_steps))
     checks = (During(check_no_side_effects),)
+    persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         if target == PROMETHEUS_TARGET:

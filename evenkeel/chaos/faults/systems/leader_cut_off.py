@@ -7,7 +7,7 @@ here, so their writes must reach the new leader.
 from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence
 from evenkeel.chaos.faults.fault_checks import AfterRollback
 from evenkeel.chaos.faults.network.partition import link_evidence, link_up_rollback
 from evenkeel.chaos.faults.requirements import Requirements
@@ -36,6 +36,7 @@ class LeaderCutOff(Fault):
     timing = stateful.TIMING
     observers = leader_node_failure.OBSERVERS
     checks = (AfterRollback(leader_node_failure.check_members_rejoin), *stateful.CHECKS)
+    persistence = Persistence(lambda context, victim: not context.cluster.link_is_up(victim.node))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         return stateful.select_leader(context, target)

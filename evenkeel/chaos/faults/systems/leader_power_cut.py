@@ -32,6 +32,7 @@ class LeaderPowerCut(Fault):
     timing = stateful.TIMING
     observers = leader_node_failure.OBSERVERS
     checks = (AfterRollback(leader_node_failure.check_members_rejoin), *stateful.CHECKS)
+    persistence = node_failures.POWERED_OFF
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         return stateful.select_leader(context, target)

@@ -76,6 +76,7 @@ class NodeOperations(Cluster):
         self._cached_access: NodeAccess | None = None
         self._architectures: frozenset[str] = frozenset()
         self._isolated: list[Machine] = []
+        self._timers: dict[str, set[str]] = {}  # those that this handle has started, by node
 
     def rest(self) -> Rest:
         """Return a client for the cluster's API.
@@ -193,6 +194,10 @@ class NodeOperations(Cluster):
             return None
         return cpu.usage([Machine(node, shell) for node in self._nodes])
 
+    @property
+    def can_keep_nodes_off(self) -> bool:
+        return self._switch().can_keep_off
+
     def power_off(self, node: str) -> None:
         self._switch().off(self._node(node))
 
@@ -212,6 +217,17 @@ class NodeOperations(Cluster):
 
     def restore_node(self, node: str, fault: str, rollback_script: str) -> None:
         self._roll_back(self._machine(node), fault, rollback_script)
+
+    def renew_timers(self, node: str) -> None:
+        if node not in self._timers:
+            return
+        machine = self._machine(node)
+        try:
+            machine.check_output(timer.renewal_script(sorted(self._timers[node])), COMMAND_TIMEOUT_S)
+        except ClusterError:
+            script = timer.datagram_script(machine.node.address, timer.RENEWAL_PORT)
+            if not machine.shell.needs_network or self._run_on_neighbour(machine, script) is None:
+                raise
 
     def kill(self, node: str, process: str, signal: str = "KILL") -> list[int]:
         return processes.kill(self._machine(node), process, signal)
@@ -239,10 +255,7 @@ class NodeOperations(Cluster):
         self._roll_back(self._machine(node), LINK_DOWN_TIMER_NAME, partition.rollback_script(LINK_DOWN_TIMER_NAME))
 
     def link_is_up(self, node: str) -> bool:
-        machine = self._machine(node)
-        if machine.shell.needs_network:
-            return not self._probe_times_out(machine)
-        return machine.run(f"test -e {timer.STATE_DIR}/{LINK_DOWN_TIMER_NAME}.undo").returncode != 0
+        return not self._drop_counters(self._machine(node), LINK_DOWN_TIMER_NAME)
 
     def isolate(self, nodes: Sequence[str], direction: Direction = Direction.BOTH) -> None:
         if self._isolated:
@@ -270,13 +283,9 @@ class NodeOperations(Cluster):
         self._isolated = []
 
     def dropped_packets(self) -> int:
-        """Return the number of dropped packets. A node whose shell is isolated too counts 1 if a probe times out."""
-        return sum(
-            int(self._probe_times_out(machine))
-            if machine.shell.needs_network
-            else partition.dropped_packets(machine, PARTITION_TIMER_NAME)
-            for machine in self._isolated
-        )
+        """Return the number of dropped packets, or 0 if any of the nodes is no longer isolated."""
+        counters = [self._drop_counters(machine, PARTITION_TIMER_NAME) for machine in self._isolated]
+        return sum(map(sum, counters)) if all(counters) else 0
 
     def impair(self, node: str, netem: Netem) -> None:
         machine = self._machine(node)
@@ -389,10 +398,12 @@ class NodeOperations(Cluster):
             machine, fault, inject_script, partition.rollback_script(fault), disconnects=machine.shell.needs_network
         )
 
-    @staticmethod
-    def _inject(machine: Machine, fault: str, inject_script: str, rollback_script: str, *, disconnects: bool) -> None:
+    def _inject(
+        self, machine: Machine, fault: str, inject_script: str, rollback_script: str, *, disconnects: bool
+    ) -> None:
         """Start the node's rollback timer, then run the fault's script. `disconnects` means it breaks the shell."""
         timer.start(machine, fault, rollback_script)
+        self._timers.setdefault(machine.name, set()).add(fault)
         machine.run_disruptive(inject_script, disconnects=disconnects)
 
     def _roll_back(self, machine: Machine, fault: str, rollback_script: str) -> None:
@@ -413,9 +424,15 @@ class NodeOperations(Cluster):
         """Tell an unreachable node to roll back now. If that fails, its timer still fires at its timeout."""
         self._run_on_neighbour(target, timer.wakeup_script(target))
 
+    def _drop_counters(self, machine: Machine, fault: str) -> list[int]:
+        """Return the counters of an isolated node. One whose shell is isolated too counts 1 if a probe times out."""
+        if machine.shell.needs_network:
+            return [1] if self._probe_times_out(machine) else []
+        return partition.drop_counters(machine, fault)
+
     def _probe_times_out(self, target: Machine) -> bool:
         """Return whether another node's probe of this kubelet times out, or raise `ClusterError` if none can probe."""
-        result = self._run_on_neighbour(target, timer.probe_script(target, KUBELET_PORT))
+        result = self._run_on_neighbour(target, timer.connection_script(target.node.address, KUBELET_PORT))
         if result is None:
             raise ClusterError(f"node {target.name} can't be probed from another node: no other node is reachable")
         return result.returncode == timer.TIMEOUT_EXIT_CODE

@@ -61,8 +61,8 @@ else
 fi"""
 
 
-def dropped_packets(machine: Machine, name: str) -> int:
-    """Return the number of packets that the rules with this name have dropped, or 0 if there are no such rules.
+def drop_counters(machine: Machine, name: str) -> list[int]:
+    """Return the number of packets that each of the rules with this name has dropped.
 
     Raises:
         ClusterError: The node cannot be reached.
@@ -71,10 +71,10 @@ def dropped_packets(machine: Machine, name: str) -> int:
         f"nft list table inet evenkeel_{name} 2> /dev/null || "
         f"for chain in IN OUT; do iptables -w -t mangle -nvxL EVENKEEL-{name}-$chain; done 2> /dev/null"
     ).stdout
-    return sum(
+    return [
         int(nft_count or iptables_count)
         for nft_count, iptables_count in re.findall(r"packets (\d+) .*drop|^ *(\d+) .*DROP", output, re.M)
-    )
+    ]
 
 
 def _nft_script(name: str, uplinks: Sequence[str], allowed_addresses: Sequence[str], direction: Direction) -> str:

@@ -1,22 +1,20 @@
-"""Blocks or delays one pod's traffic to some destinations, with nftables rules in the pod's own network namespace.
+"""Blocks or delays one pod's traffic, or a part of it, with nftables rules in the pod's own network namespace.
 
 There the rules see no other pod's traffic, survive a restart of a container, and depend on neither the network plugin
 nor the mode of kube-proxy. They are stateless, so they also hit established connections. They run after the pod's NAT
 rules, so they hit what a mesh sidecar sends, and the sidecar's timeouts and retries take part.
-
-Every destination expires in the kernel, so the fault ends even if no rollback ever runs.
 """
 
 from __future__ import annotations
 
 import ipaddress
 import re
+import shlex
 from collections.abc import Iterable, Mapping, Sequence
 
 import msgspec
 
 from evenkeel.kube.clusters.nodes.partition import nft_chain, nft_table_script
-from evenkeel.kube.clusters.nodes.timer import ROLLBACK_TIMEOUT_S
 
 NFT_TABLE = "inet evenkeel_edge"
 HOLD_MS = 500
@@ -132,16 +130,47 @@ def reset_script(pods: Mapping[str, Groups]) -> str:
     return _in_pods(scripts, required=False)
 
 
-def rollback_script(uids: Iterable[str]) -> str:
+def cut_off_script(uid: str) -> str:
+    """Return the script that drops all packets of a pod, except those between its own containers.
+
+    TCP notices nothing but the silence. Sending a UDP datagram fails with EPERM.
+    """
+    inbound = nft_chain("inbound", "prerouting priority -400", ['iifname != "lo" counter drop'])
+    outbound = nft_chain("outbound", "postrouting priority 400", ['oifname != "lo" counter drop'])
+    return _in_pods({uid: f"$enter {nft_table_script(_cut_off_table(uid), inbound + outbound)}"}, required=True)
+
+
+def cut_off_state_script(uid: str) -> str:
+    """Return the script that prints what `parse_dropped` reads, or nothing if the pod is gone."""
+    return in_pod_script(uid, f"echo found; nft list table {_cut_off_table(uid)}")
+
+
+def parse_dropped(output: str) -> dict[str, int]:
+    """Return the numbers of "inbound" and "outbound" packets that were dropped. A rule that is missing counts 0."""
+    counters = dict(re.findall(r"chain (\w+) \{[^}]*packets (\d+) .*drop", output))
+    return {direction: int(counters.get(direction, 0)) for direction in ("inbound", "outbound")}
+
+
+def reconnect_script(uid: str) -> str:
+    """Return the script that undoes `cut_off_script`."""
+    return rollback_script([uid], _cut_off_table(uid))
+
+
+def in_pod_script(uid: str, script: str) -> str:
+    """Return a script that runs `script` in the pod's network namespace, if that exists, and always succeeds."""
+    return _in_pods({uid: f"$enter sh -c {shlex.quote(script)}"}, required=False)
+
+
+def rollback_script(uids: Iterable[str], table: str = NFT_TABLE) -> str:
     """Return the script that removes the rules of these pods, if there are any.
 
     A pod's namespace can outlive all its processes, so the namespaces that the runtime keeps are searched too.
     """
     return f"""\
 {_FIND_NAMESPACE}status=0
-for path in $(for uid in {" ".join(map(_checked, uids))}; do pod_namespace $uid || ls -d /run/netns/*; done 2>&-); do
-  if nsenter --net="$path" nft list table {NFT_TABLE} > /dev/null 2>&1; then
-    nsenter --net="$path" nft 'add table {NFT_TABLE}; delete table {NFT_TABLE}' || status=1
+for path in $(for uid in {" ".join(map(checked_uid, uids))}; do pod_namespace $uid || ls -d /run/netns/*; done 2>&-); do
+  if nsenter --net="$path" nft list table {table} > /dev/null 2>&1; then
+    nsenter --net="$path" nft 'add table {table}; delete table {table}' || status=1
   fi
 done
 [ $status = 0 ]"""
@@ -205,7 +234,6 @@ def _table_script(groups: Groups, chains: str) -> str:
             members = [each for each in destinations if ipaddress.ip_address(each.address).version == version]
             elements = ", ".join(f"{each.address} . {each.protocol} . {each.port}" for each in members)
             content += f"  set {family}_{number} {{\n    type ipv{version}_addr . inet_proto . inet_service\n"
-            content += f"    timeout {ROLLBACK_TIMEOUT_S}s\n"
             content += f"    elements = {{ {elements} }}\n  }}\n" if elements else "  }\n"
     jumps = [f"{match} jump group{number}" for number in groups for match in _matches(number, "d")]
     # Resets pass, so that the destination frees the connections that the pod gives up.
@@ -221,12 +249,18 @@ def _in_pods(scripts: Mapping[str, str], *, required: bool) -> str:
     parts = [_FIND_NAMESPACE, "set -e\n" if required else ""]
     for uid, script in scripts.items():
         missing = f'else echo "no process of the pod with UID {uid} has a network of its own" >&2; exit 1\n'
-        parts.append(f'if path=$(pod_namespace {_checked(uid)}); then enter="nsenter --net=$path"\n{script}\n')
+        parts.append(f'if path=$(pod_namespace {checked_uid(uid)}); then enter="nsenter --net=$path"\n{script}\n')
         parts.append(f"{missing if required else ''}fi\n")
     return "".join([*parts, "exit 0\n"])
 
 
-def _checked(uid: str) -> str:
+def _cut_off_table(uid: str) -> str:
+    """Each pod has a table of its own name, because the rollback for a pod that is gone searches all namespaces."""
+    return f"inet evenkeel_cut_{checked_uid(uid).replace('-', '_')}"
+
+
+def checked_uid(uid: str) -> str:
+    """Return `uid` for use in a script. Raises `ValueError` if it is not a UID."""
     if not _UID.fullmatch(uid):
         raise ValueError(f"{uid!r} is not the UID of a pod")
     return uid

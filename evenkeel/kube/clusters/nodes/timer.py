@@ -7,13 +7,16 @@ it, the run and the API server: it is a systemd unit if possible, and otherwise 
 The timer fires after a timeout, or earlier on a wake-up packet: one UDP packet to a closed port, which the node's
 packet filter counts (port knocking). A run sends that packet from another node to end the fault.
 
+A renewal restarts the timeout. It is a signal to the timer, or a packet to a second port if the node's shell is
+unreachable. Neither changes anything after the rollback.
+
 The timer's files are in /run, which is in memory, so a reboot removes both the timer and the fault.
 """
 
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -21,7 +24,8 @@ from evenkeel.kube.clusters.nodes.machine import Machine
 
 STATE_DIR = "/run/evenkeel"
 WAKEUP_PORT = 47_118
-ROLLBACK_TIMEOUT_S = 180  # longer than any fault that cuts a node off is observed
+RENEWAL_PORT = 47_119
+ROLLBACK_TIMEOUT_S = 180  # since the last renewal
 NODE_RESPONSE_GRACE_S = 30.0  # after the timeout, until the node must respond again
 POLL_INTERVAL_S = 1.0
 RESPONSE_TIMEOUT_S = 2.0  # of a reachable node
@@ -31,14 +35,21 @@ TIMEOUT_EXIT_CODE = 124  # the exit code of `timeout` when the command timed out
 # $1: name of the fault, $2: seconds
 _WAIT_SCRIPT = f"""\
 cd {STATE_DIR} || exit
+trap 'renewed=1' USR1
 echo $$ > "$1.pid"
 seconds() {{ read -r up _ < /proc/uptime; echo "${{up%%.*}}"; }}
-knocked() {{
+knocks() {{
   if command -v nft > /dev/null; then nft list chain inet evenkeel_knock in; else iptables -w -t raw -nvxL PREROUTING
-  fi 2> /dev/null | grep -q 'packets [1-9].*evenkeel-knock\\|^ *[1-9].*evenkeel-knock'
+  fi 2> /dev/null | grep 'packets [1-9].*evenkeel-\\|^ *[1-9].*evenkeel-'
 }}
-end=$(( $(seconds) + $2 ))
-while [ -e "$1.undo" ] && [ "$(seconds)" -lt "$end" ] && ! knocked; do sleep 0.3; done
+renewed=1 seen=
+while [ -e "$1.undo" ]; do
+  counters=$(knocks)
+  case $counters in *evenkeel-knock*) break ;; '' | "$seen") ;; *) renewed=1 seen=$counters ;; esac
+  if [ "$renewed" ]; then renewed= end=$(( $(seconds) + $2 )); fi
+  [ "$(seconds)" -lt "$end" ] || break
+  sleep 0.3
+done
 while [ -e "$1.undo" ]; do sh "./$1.undo" && break; sleep 1; done
 """
 _ADD_WAKEUP_RULE = f"""\
@@ -50,17 +61,21 @@ table inet evenkeel_knock {{
   chain in {{
     type filter hook prerouting priority -500;
     udp dport {WAKEUP_PORT} counter comment "evenkeel-knock"
+    udp dport {RENEWAL_PORT} counter comment "evenkeel-renew"
   }}
 }}
 END
 else
   iptables -w -t raw -D PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock 2> /dev/null || :
   iptables -w -t raw -I PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock
+  iptables -w -t raw -D PREROUTING -p udp --dport {RENEWAL_PORT} -m comment --comment evenkeel-renew 2> /dev/null || :
+  iptables -w -t raw -I PREROUTING -p udp --dport {RENEWAL_PORT} -m comment --comment evenkeel-renew
 fi
 """
 _REMOVE_WAKEUP_RULE = f"""\
 nft delete table inet evenkeel_knock 2> /dev/null
 iptables -w -t raw -D PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock 2> /dev/null
+iptables -w -t raw -D PREROUTING -p udp --dport {RENEWAL_PORT} -m comment --comment evenkeel-renew 2> /dev/null
 """
 # Moves the shell from the cgroups of its pod or session into those of process 1. cgroup v1 has one line for each
 # controller, and v2 has a single line. Cgroups that reject processes are skipped.
@@ -73,8 +88,8 @@ done < /proc/1/cgroup
 """
 
 
-def start(machine: Machine, fault: str, rollback_script: str, timeout_s: int = ROLLBACK_TIMEOUT_S) -> None:
-    """Start a timer on the node that runs `rollback_script` after at most `timeout_s` seconds.
+def start(machine: Machine, fault: str, rollback_script: str, timeout_s: int | None = None) -> None:
+    """Start a timer on the node that runs `rollback_script` after `timeout_s` seconds without a renewal.
 
     It replaces an earlier timer for the same fault. If that has another rollback script, as a killed run may leave
     one, the script runs first.
@@ -82,6 +97,7 @@ def start(machine: Machine, fault: str, rollback_script: str, timeout_s: int = R
     Raises:
         ClusterError: The timer did not start. The node is unchanged.
     """
+    timeout_s = timeout_s or ROLLBACK_TIMEOUT_S
     needs_wakeup = machine.shell.needs_network
     undo = f"cd {STATE_DIR}\n{rollback_script}\n{_cleanup_script(fault)}"
     files = {
@@ -113,6 +129,16 @@ echo "the timer that would undo the fault did not start, so nothing was changed"
 exit 1
 """
     )
+
+
+def renewal_script(faults: Iterable[str]) -> str:
+    """Return the script that restarts the timeouts of those of these faults' timers that still run."""
+    return f"""\
+for fault in {shlex.join(faults)}; do
+  read -r pid < "{STATE_DIR}/$fault.pid" && grep -qF "$fault.wait" "/proc/$pid/cmdline" && kill -USR1 "$pid"
+done 2> /dev/null
+exit 0
+"""
 
 
 def roll_back(
@@ -157,19 +183,23 @@ def roll_back(
 
 def wakeup_script(target: Machine) -> str:
     """Return the script with which another node sends the wake-up packet to `target`."""
-    address = target.node.address
+    return datagram_script(target.node.address, WAKEUP_PORT)
+
+
+def datagram_script(address: str, port: int) -> str:
+    """Return the script that sends one UDP packet."""
+    host = shlex.quote(address)
     return (
-        f"if command -v bash; then bash -c 'echo > /dev/udp/{address}/{WAKEUP_PORT}'; "
-        f"else echo | nc -u -w 1 {address} {WAKEUP_PORT}; fi"
+        f"if command -v bash; then bash -c 'echo > /dev/udp/$0/{port}' {host}; else echo | nc -u -w 1 {host} {port}; fi"
     )
 
 
-def probe_script(target: Machine, port: int) -> str:
-    """Return the script with which another node probes a TCP port of `target`. It exits with 124 without a response."""
-    address = target.node.address
+def connection_script(address: str, port: int) -> str:
+    """Return the script that connects to a TCP port. It exits with `TIMEOUT_EXIT_CODE` without a response."""
+    host = shlex.quote(address)
     return (
-        f"if command -v bash; then timeout 2 bash -c ': < /dev/tcp/{address}/{port}'; "
-        f"else timeout 2 nc {address} {port}; fi"
+        f"if command -v bash; then timeout 2 bash -c ': < /dev/tcp/$0/{port}' {host}; "
+        f"else timeout 2 nc {host} {port}; fi"
     )
 
 

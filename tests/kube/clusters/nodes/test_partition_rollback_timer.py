@@ -47,7 +47,7 @@ def wait_until_reachable(machines: Machines, name: str, within_s: float = 20) ->
 def test_timer_on_the_node_ends_the_partition(machines: Machines, node_one: Machine) -> None:
     partition_node(node_one, longest_s=3)
     assert not machines.reachable("one")
-    assert partition.dropped_packets(node_one, "cut") > 0
+    assert any(partition.drop_counters(node_one, "cut"))
     wait_until_reachable(machines, "one")
     deadline = time.monotonic() + 5
     while node_one.run(NO_LEFTOVERS_SCRIPT).returncode:
@@ -73,7 +73,7 @@ def test_wakeup_packet_from_a_peer_ends_a_partition_that_blocks_the_shell(
     time.sleep(0.5)
     with pytest.raises(ClusterError, match="can't be reached"):
         node_one.check_output("true")
-    probe = node_two.run(timer.probe_script(node_one, 10250))
+    probe = node_two.run(timer.connection_script(node_one.node.address, 10250))
     assert probe.returncode == timer.TIMEOUT_EXIT_CODE
     started_at = time.monotonic()
     timer.roll_back(

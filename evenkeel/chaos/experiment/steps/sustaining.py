@@ -1,0 +1,121 @@
+"""Keeps a fault in place for as long as its block lasts, and keeps the block from passing if the fault ends sooner."""
+
+from __future__ import annotations
+
+import logging
+import threading
+from collections.abc import Callable
+
+from evenkeel.base.timing.waiting import attempts, run_concurrently
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.faults.fault import Persistence
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.nodes import timer
+
+logger = logging.getLogger("evenkeel.experiments")
+
+RENEW_INTERVAL_S = timer.ROLLBACK_TIMEOUT_S / 6  # so that a few renewals may fail
+ABSENCE_S = 1.0  # one reading can mislead: a frozen process runs for a moment when it is killed
+READ_TIMEOUT_S = 10.0
+POLL_S = 0.2
+
+
+class Sustainer:
+    """Renews the rollback timers of one fault, and checks that the fault is still there.
+
+    No renewal begins after the rollback has, and the rollback waits for none: one in flight finds no timer to renew.
+    """
+
+    def __init__(self, run: ExperimentRun) -> None:
+        self._run = run
+        self._closed = threading.Event()
+        self._threads: list[threading.Thread] = []
+
+    def start(self) -> None:
+        """Begin to renew and check in the background."""
+        self._in_thread(self._sustain)
+
+    def confirm(self) -> None:
+        """Check for the last time, before the rollback. A stop condition ends the wait for the result."""
+        thread = self._in_thread(lambda: self._check(final=True))
+        while thread.is_alive() and self._run.monitor.trigger is None:
+            thread.join(POLL_S)
+
+    def close(self) -> None:
+        """Wait for commands in flight, which could otherwise start a node access pod after the clean-up."""
+        self._closed.set()
+        for thread in self._threads:
+            thread.join()
+
+    def _in_thread(self, function: Callable[[], None]) -> threading.Thread:
+        thread = threading.Thread(target=function, daemon=True)
+        thread.start()
+        self._threads.append(thread)
+        return thread
+
+    def _is_over(self) -> bool:
+        return self._run.times.rollback_started < NEVER or self._run.monitor.trigger is not None
+
+    def _sustain(self) -> None:
+        run = self._run
+        while not (self._closed.wait(RENEW_INTERVAL_S) or self._is_over()):
+            try:
+                run_concurrently(run.context.cluster.renew_timers, run.victim.nodes)
+            except Exception as error:  # if a timer fires because of this, a check finds the fault gone
+                logger.info("the timers of %s were not renewed: %s", run.id, error)
+            self._check(final=False)
+
+    def _check(self, *, final: bool) -> None:
+        run = self._run
+        persistence = run.fault.persistence
+        if persistence is None or run.times.proven == NEVER or run.problems or run.cut_short:
+            return
+        absent_since = NEVER
+        problem = ""
+        for _ in attempts(READ_TIMEOUT_S, POLL_S):
+            try:
+                if self._is_over() or persistence.ends_by_itself(run.context, run.victim) or _lasts(run, persistence):
+                    return
+            except Exception as error:  # any request can fail in a disrupted cluster
+                if not final:
+                    return
+                problem = f"is not known to have lasted until its rollback: {error}"
+                continue
+            absent_since = min(absent_since, run.clock.now())
+            problem = (
+                f"was no longer in place {absent_since - run.times.injected:.0f} s after the injection, before its "
+                "rollback: it has expired, or something else has undone it. Shorten the block, or pause what undoes it"
+            )
+            if run.clock.now() - absent_since >= ABSENCE_S:
+                break
+        if not (self._is_over() or run.problems):
+            run.problems.append(f"the fault on {run.victim} {problem}")
+
+
+def why_not_sustainable(run: ExperimentRun) -> str:
+    """Return why the prepared fault can't last as long as a caller's code, or an empty string."""
+    persistence = run.fault.persistence
+    if persistence is None or not persistence.ends_by_itself(run.context, run.victim):
+        return ""
+    return f"the fault on {run.victim} would end by itself, before the block does; run it with `assert_survives`"
+
+
+def _lasts(run: ExperimentRun, persistence: Persistence) -> bool:
+    """Return whether the fault is in place, or has left the cluster with its nodes. That is a recovery."""
+    context, fault, victim = run.context, run.fault, run.victim
+    try:
+        if persistence.is_in_place is None:
+            in_place = fault.verify(victim, run.injection.before, fault.evidence(context, victim))
+        else:
+            in_place = persistence.is_in_place(context, victim)
+    except ClusterError:
+        if _are_nodes_gone(run):
+            return True
+        raise
+    return in_place or _are_nodes_gone(run)
+
+
+def _are_nodes_gone(run: ExperimentRun) -> bool:
+    nodes = run.victim.nodes
+    return bool(nodes and run.fault.requirements.capabilities) and all(map(run.context.cluster.is_gone, nodes))

@@ -1,0 +1,95 @@
+"""Stops the processes of containers with SIGSTOP, and lets them continue.
+
+The cgroup freezer would hide the hang from Kubernetes: runc starts no exec probe in a frozen cgroup, and with cgroup v1
+not even SIGKILL ends a frozen process. The signals come from the node, because process 1 of a PID namespace ignores a
+SIGSTOP from within it. Processes that the runtime starts later, such as probes and restarted containers, run normally.
+
+Each process is recorded before it is stopped, among the files of the timer `name`. The record has its start time, so a
+later process with the same PID is left alone.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+
+from evenkeel.kube.clusters.nodes.timer import STATE_DIR
+
+MAX_SEARCHES = 50
+
+# `inspect PID` sets $started, and $states to one letter for each thread. Source: proc_pid_stat(5).
+_INSPECT = """\
+inspect() {
+  states= started=
+  for task in /proc/$1/task/*; do
+    read -r stat < "$task/stat" || continue
+    set -- "$1" ${stat##*) }
+    states=$states$2
+    if [ "${task##*/}" = "$1" ]; then started=${21}; fi
+  done 2> /dev/null
+}
+"""
+
+
+def freeze_script(name: str, container_ids: Sequence[str]) -> str:
+    """Return the script that stops all processes of these containers. It fails if one of them has no process.
+
+    Processes may fork meanwhile, so it ends only after two searches in a row have found nothing to stop. It spares the
+    runtime's own processes, without which a container can't be killed: CRI-O's monitor, and runc as it starts a probe.
+    """
+    patterns = " ".join(f"-e {shlex.quote(each)}" for each in container_ids)
+    return f"""\
+{_INSPECT}record={_record(name)}
+for id in {shlex.join(container_ids)}; do
+  grep -qsF -e "$id" /proc/[0-9]*/cgroup || {{ echo "container $id has no process" >&2; exit 1; }}
+done
+: >> "$record"
+quiet=0
+for search in $(seq {MAX_SEARCHES}); do
+  quiet=$((quiet + 1))
+  for pid in $(grep -lsF {patterns} /proc/[0-9]*/cgroup | cut -d/ -f3 | sort -n); do
+    grep -qs -e crio-conmon- -e '^runc:\\[' /proc/$pid/cgroup /proc/$pid/comm && continue
+    inspect $pid
+    case $states in
+      *[RS]*) ;;
+      *D*) grep -qx "$pid $started" "$record" && continue ;;  # it stops as soon as it leaves the kernel
+      '') quiet=0; continue ;;  # it has ended, and may have left a child
+      *) continue ;;
+    esac
+    quiet=0
+    grep -qsF {patterns} /proc/$pid/cgroup || continue
+    echo "$pid $started" >> "$record" || exit
+    kill -STOP $pid 2> /dev/null
+  done
+  [ $quiet -lt 2 ] || exit 0
+done
+echo "the processes do not stay stopped" >&2
+exit 1
+"""
+
+
+def state_script(name: str) -> str:
+    """Return the script that prints "stopped", "running" or "gone" for each process that was frozen."""
+    return f"""\
+{_INSPECT}sort -u {_record(name)} 2> /dev/null | while read -r pid since; do
+  inspect $pid
+  [ "$started" = "$since" ] || states=
+  case $states in *[RS]*) echo running ;; *[TtD]*) echo stopped ;; *) echo gone ;; esac
+done
+"""
+
+
+def rollback_script(name: str) -> str:
+    """Return the script that lets the frozen processes continue, if any are left.
+
+    Higher PIDs come first, so that a parent does not find its children stopped.
+    """
+    return f"""\
+{_INSPECT}sort -rn {_record(name)} 2> /dev/null | while read -r pid since; do
+  inspect $pid
+  if [ "$started" = "$since" ]; then kill -CONT $pid || [ ! -e /proc/$pid ] || exit 1; fi
+done"""
+
+
+def _record(name: str) -> str:
+    return shlex.quote(f"{STATE_DIR}/{name}.stopped")
