@@ -50,6 +50,16 @@ class BlockEnd:
     next_fault: float  # the monotonic time at which a fault of another kind was first injected within it, or infinity
 
 
+@dataclass(frozen=True)
+class Persistence:
+    """How to tell that a fault is still in place. A block can't pass if its fault has ended before the rollback."""
+
+    is_in_place: Callable[[ExperimentContext, Victim], bool] | None = None
+    """A function for a fault whose proof a recovery can change. Without one, `verify` must still succeed."""
+    ends_by_itself: Callable[[ExperimentContext, Victim], bool] = lambda context, victim: False
+    """A function that says whether an early end is by design. The fault then runs only as an experiment."""
+
+
 class Fault(ABC):
     """One kind of failure that can be injected into a cluster. A fault is stateless: its state is in the `Victim`.
 
@@ -70,6 +80,7 @@ class Fault(ABC):
     timing: Timing = Timing()
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()
+    persistence: Persistence | None = None  # None for an event, such as a kill, as opposed to a state
 
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:
