@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from evenkeel.base.result import model
 from evenkeel.base.result.measurement import with_measurements, worst_measurement
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, exit_code_for
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.prober.prober import ProberError
 from evenkeel.chaos.context.settings import Settings
@@ -105,12 +106,12 @@ def _showing_news(observer: Observer) -> Iterator[None]:
 
 def _wait(observer: Observer, command: str, seconds: float, signals: list[int], *, json: bool) -> list[Check]:
     if not command or signals:
-        period.wait_until(lambda: signals, seconds)
+        wait_until(lambda: signals, seconds)
         return []
     check = period.run_command(command, signals, _say, stdout=sys.__stderr__ if json else None)
     ended = time.monotonic()
     _say(f"{check.message.capitalize()}." + ("" if signals else " Observing until the pods have settled."))
-    period.wait_until(lambda: signals or observer.is_settled(ended), MAX_SETTLING_S)
+    wait_until(lambda: signals or observer.is_settled(ended), MAX_SETTLING_S)
     return [check]
 
 

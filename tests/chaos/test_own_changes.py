@@ -162,11 +162,11 @@ def shop(cluster: Settings) -> Shop:
 
 
 @pytest.fixture
-def chaos(cluster: Settings, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[Chaos]:
+def chaos(cluster: Settings, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Chaos:
     monkeypatch.setattr(Patch, "timing", Timing(settle_s=0, healthy_within_s=30))
     monkeypatch.setattr(ObservedChange, "timing", Timing(observe_s=(0, 30), settle_s=0, verify_timeout_s=1))
     monkeypatch.setattr(follower, "SETTLE_S", 0.2)
-    yield Chaos(cluster, request)
+    return Chaos(cluster, request)
 
 
 @pytest.fixture
@@ -284,11 +284,11 @@ def test_a_patch_without_its_whole_effect_is_not_made(shop: Shop, accepting: Cha
     assert shop.read(shop.deployment) == before
 
 
-def test_a_patch_that_others_revert_is_unproven(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:
+def test_a_patch_that_others_revert_does_not_pass(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:
     with pytest.raises(Failed), chaos.patched("node/a", {"metadata": {"labels": {"pool": "old"}}}):
         shop.rest.merge(NODE, {"metadata": {"labels": {"pool": None}}})
-    assert result()["injected"]
-    assert not result()["proof"].get("proven")
+    assert result()["proven"]
+    assert result()["verdict"] == "unknown"
 
 
 def test_no_value_reaches_the_journal_the_log_or_the_report(

@@ -7,6 +7,7 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import FIRST_EXCEPTION, Future, ThreadPoolExecutor, wait
 from contextlib import suppress
+from math import inf
 from threading import Thread
 from typing import TypeVar
 
@@ -35,6 +36,11 @@ def attempts(
             return
         sleep(every_s)
         number += 1
+
+
+def wait_until(is_done: Callable[[], object], seconds: float = inf) -> bool:
+    """Wait until `is_done` returns a true value, and return whether it did within `seconds`."""
+    return any(is_done() for _ in attempts(seconds, every_s=0.1))
 
 
 def map_in_threads(function: Callable[[T], R], items: Sequence[T], threads: int) -> list[R]:

@@ -38,7 +38,7 @@ class Timing:
 
 
 class UnprovenError(ClusterError):
-    """A change would have no effect, has had none, or did not last."""
+    """A change would have no effect, or has had none."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import msgspec
 
-from evenkeel.chaos.safety.preflight import Permission
+from evenkeel.chaos.safety.preflight import Permission, allow
 from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.kube import managed_namespace
 from evenkeel.kube.clusters.cluster import Cluster
@@ -20,6 +20,11 @@ RUN_LABEL = "evenkeel.dev/run"
 CONFIG_MAPS_PATH = resource_path("configmaps", NAMESPACE)
 DELETE_BATCH_SIZE = 500  # objects deleted by one request
 MAX_DELETE_BATCHES = 1_000
+PERMISSIONS = (
+    *allow("create get update delete", "leases", "coordination.k8s.io", NAMESPACE),
+    *allow("create list deletecollection", "configmaps", "", NAMESPACE),
+)
+"""The permissions that every run needs within the namespace."""
 
 
 def namespace(cluster: Cluster) -> str:

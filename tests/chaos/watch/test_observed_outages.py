@@ -14,13 +14,14 @@ from evenkeel.base import profile
 from evenkeel.base.result.matrix import Basis, Cell, Dependency, Effect, Matrix, Row, Scenario, Strength
 from evenkeel.base.result.measurement import with_measurements
 from evenkeel.base.result.model import State
+from evenkeel.chaos.clients.prober import series
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.outage import Interval, compute_outage
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.history.cluster_history import History, Seen
-from evenkeel.chaos.prove.watch import results, series
+from evenkeel.chaos.prove.watch import results
 from evenkeel.chaos.prove.watch.attribution import find_disruptions
-from evenkeel.chaos.prove.watch.series import Series
 from evenkeel.chaos.prove.watch.subjects import Subject
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, timestamp
 from evenkeel.kube.objects.cluster import Node

@@ -9,8 +9,8 @@ import pytest
 
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
-from evenkeel.chaos.prove.watch.merging import Merger, Witness
-from evenkeel.chaos.prove.watch.series import Series
+from evenkeel.chaos.clients.prober.series import Series
+from evenkeel.chaos.clients.probes.merging import Merger, Witness
 
 TARGET = Target(name="service shop/web", url="http://10.0.0.1", interval_s=0.1)
 Pod = tuple[Witness, Recording]

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients.prober import sample
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.clients.prober.series import Series
+from evenkeel.chaos.clients.probes import probe_pods
+from evenkeel.chaos.clients.probes.probe_pods import ProbePods
+from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.history.cluster_history import NodeState
-from evenkeel.chaos.prove.watch import probe_pods
-from evenkeel.chaos.prove.watch.period import wait_until
-from evenkeel.chaos.prove.watch.probe_pods import ProbePods
-from evenkeel.chaos.prove.watch.series import Series
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.fake_api import OWN_PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet
@@ -96,7 +96,7 @@ def test_what_pods_see_while_the_api_is_down_is_read_afterwards(rig: Rig) -> Non
 
 def test_a_missing_permission_is_refused_before_anything_is_created(rig: Rig) -> None:
     rig.api.forbidden.add("create secrets")
-    with pytest.raises(UsageError, match="may not create secrets in namespace evenkeel"):
+    with pytest.raises(ProbeError, match="may not create secrets in namespace evenkeel"):
         rig.start()
     assert rig.api.changed == []
 

@@ -31,8 +31,9 @@ from evenkeel.chaos.clients.prober.sample import Recording, Sample, by_target
 from evenkeel.chaos.clients.probes import routes
 from evenkeel.chaos.clients.probes.placements import Placement
 from evenkeel.chaos.safety import run_namespace
+from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.preflight import allow
-from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.chaos.safety.rollback import rollback, rollback_action
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.base import Object
@@ -55,6 +56,8 @@ PROBE_POD_ADVICE = (
 )
 CPU_LIMIT = "200m"  # ten times its request, so that it is not throttled
 POLL_S = 0.3
+START_TIMEOUT_S = 30.0
+MAX_LAG_S = 3.0  # a log that is older does not show the current state
 FINAL_LOG_READ_TIMEOUT_S = 20.0  # for a client's node to respond again after the recovery
 LOG_OVERLAP_LINES = 50  # lines that each poll reads again
 WHOLE_LOG_TAIL_LINES = 1_000_000  # more than any log has
@@ -258,6 +261,13 @@ def _make_evictable(pod: dict[str, Any], config_map: Object) -> None:
     pod["metadata"]["ownerReferences"] = [owner | {"controller": True}]
     pod["metadata"]["annotations"] = {"cluster-autoscaler.kubernetes.io/safe-to-evict": "true"}
     pod["spec"]["terminationGracePeriodSeconds"] = 0
+
+
+def record_removal(journal: Journal, cluster: Cluster, run: str, targets: Sequence[Target]) -> None:
+    """Record the removal of all that a run's clients create for `targets`. Raises `JournalError`."""
+    journal.record("", rollback(remove, "remove the pods that probe from inside", cluster, {"run": run}))
+    if any(target.from_profile for target in targets):
+        journal.record("", rollback(remove_requests, "remove the probes' Secrets", cluster, {"run": run}))
 
 
 @rollback_action("delete-probe-pods")

@@ -11,22 +11,19 @@ from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
 from evenkeel.chaos.clients.prober.sample import Recording, write_recording
 from evenkeel.chaos.clients.probes import client, long_timeouts, placements, routes
-from evenkeel.chaos.clients.probes.client import POLL_S, Client
+from evenkeel.chaos.clients.probes.client import MAX_LAG_S, POLL_S, START_TIMEOUT_S, Client
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.safety import run_namespace
-from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.kube.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.rest import RestError
 
 logger = logging.getLogger("evenkeel.experiments")
 
 PROBE_POD_COUNT = 2  # on different nodes, in case the fault unexpectedly takes one down
-START_TIMEOUT_S = 30.0
-MAX_SAMPLE_AGE_S = 3.0  # older samples do not show the current state
 NO_NODE_MESSAGE = (
     "the policy's probes can't be sent from inside the cluster: "
     "no node that this fault leaves running can run a probe pod; give them a `url`"
@@ -121,11 +118,7 @@ def start(run: ExperimentRun, measurement: Measurement, lasts_s: float) -> None:
             raise RestError(NO_NODE_MESSAGE)
     if not candidates or not targets:
         return
-    removal = rollback(client.remove, "remove the pods that probe from inside", context.cluster, {"run": run.id})
-    run.active_session.journal.record("", removal)
-    if measurement.profile_probes.inside:
-        removal = rollback(client.remove_requests, "remove the probes' Secrets", context.cluster, {"run": run.id})
-        run.active_session.journal.record("", removal)
+    client.record_removal(run.active_session.journal, context.cluster, run.id, targets)
     failed: list[str] = []
     while candidates and len(measurement.clients) < PROBE_POD_COUNT:
         tried = _next_placements(candidates, PROBE_POD_COUNT - len(measurement.clients))
@@ -195,7 +188,7 @@ def current_recordings(run: ExperimentRun, measurement: Measurement) -> list[Rec
     return [
         probe_client.recording()
         for probe_client in measurement.clients
-        if probe_client.node not in affected and run.clock.now() - probe_client.last_line_at < MAX_SAMPLE_AGE_S
+        if probe_client.node not in affected and run.clock.now() - probe_client.last_line_at < MAX_LAG_S
     ]
 
 

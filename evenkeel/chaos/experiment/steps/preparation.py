@@ -34,8 +34,7 @@ from evenkeel.kube.rest import Rest, RestError
 
 LEASES = ("leases", "coordination.k8s.io")
 BASE_PERMISSIONS = (
-    *allow("create get update delete", *LEASES, run_namespace.NAMESPACE),
-    *allow("create list deletecollection", "configmaps", "", run_namespace.NAMESPACE),
+    *run_namespace.PERMISSIONS,
     *allow("get", "namespaces"),
     *allow("list", "nodes"),
     *allow("list", "pods", "", "kube-system"),

@@ -127,5 +127,8 @@ _RULES = {
     ("apps/v1", "StatefulSet"): _Rule(StatefulSet, _WORKLOAD, _of_workload),
     ("v1", "Service"): _Rule(Service, {"spec.selector"}, _of_service),
     ("v1", "Node"): _Rule(Node, {"spec.unschedulable", "spec.taints", "metadata.labels"}, _of_node),
+    ("policy/v1", "PodDisruptionBudget"): _Rule(  # it stops no pod; a drain reads it for its own footprint
+        Object, {"spec.minAvailable", "spec.maxUnavailable"}, lambda *_: Footprint()
+    ),
     ("v1", "Pod"): _Rule(Pod, {"spec.containers", *_METADATA}, _of_pod),
 }

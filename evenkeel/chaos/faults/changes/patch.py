@@ -19,7 +19,7 @@ from evenkeel.chaos.faults.changes import edit
 from evenkeel.chaos.faults.changes.edit import Edit, Field, Manifest
 from evenkeel.chaos.faults.changes.footprint import footprints
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import BlockEnd, Evidence, Fault, Timing, UnprovenError
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, UnprovenError
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Until
 from evenkeel.chaos.faults.requirements import Requirements
@@ -109,6 +109,7 @@ class Patch(Fault):
             # Naming a workload permits its disruption, as for any application.
             namespaces=lambda _: [namespace] if namespace and not named.workload else [],
         )
+        self.persistence = Persistence(self._lasts)
         self.observers = (Until(_have_rolled_out),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
@@ -139,13 +140,9 @@ class Patch(Fault):
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         return before != after == {"state": PATCHED}
 
-    def finish(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
+    def _lasts(self, context: ExperimentContext, victim: Victim) -> bool:
         current = context.rest.find(self._named.path, Manifest)
-        if current is not None and (reverted := self._not_in_place(current)):
-            raise UnprovenError(
-                f"{reverted} of {victim.kind} {victim.name} changed again before the end of the block; "
-                "pause what manages it, such as an operator or an autoscaler, in an enclosing block"
-            )
+        return current is None or self._is_patched(current)  # an autoscaler may remove a cordoned node
 
     @property
     def _uid(self) -> str:
@@ -156,9 +153,9 @@ class Patch(Fault):
             each for each in edit.fields(self._patch) if value_at(self._before, each) != value_at(self._after, each)
         ]
 
-    def _not_in_place(self, current: Manifest) -> str:
+    def _is_patched(self, current: Manifest) -> bool:
         made = Edit.between(self._before, self._after)
-        return _names(field for field in self._changed_fields() if not made.is_in_place(current, field))
+        return all(made.is_in_place(current, field) for field in self._changed_fields())
 
     def _dry_run(self, rest: Rest) -> None:
         path, name = self._named.path, f"{self._named.kind} {self._named.name}"
@@ -190,7 +187,7 @@ class Patch(Fault):
     def _awaited(self, context: ExperimentContext) -> str:
         """Return what is missing for the patch to be in effect, or an empty string."""
         current = context.rest.get(self._named.path, Manifest)
-        if self._not_in_place(current) or not self._changed_fields():
+        if not (self._changed_fields() and self._is_patched(current)):
             return "not patched"
         if (app := self._named.workload) is None:
             return ""

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos import result
 from evenkeel.chaos.clients.prober import sample
@@ -20,7 +21,10 @@ from evenkeel.chaos.clients.prober.outage import (
     merge_intervals,
 )
 from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.clients.probes import network_policy
+from evenkeel.chaos.clients.probes.probe_pods import ProbePods
+from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.history.cluster_history import History, NodeState
@@ -29,9 +33,6 @@ from evenkeel.chaos.prove.estimation import estimate
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.prove.watch import results, subjects
 from evenkeel.chaos.prove.watch.attribution import Disruption, find_disruptions
-from evenkeel.chaos.prove.watch.period import wait_until
-from evenkeel.chaos.prove.watch.probe_pods import ProbePods
-from evenkeel.chaos.prove.watch.series import Series
 from evenkeel.chaos.result import UNKNOWN, Check, Result
 from evenkeel.kube.rest import Rest, RestError
 
@@ -92,7 +93,10 @@ class Observer:
             raise UsageError("a URL of the API server's service proxy can't be observed; use the service's own URL")
         if from_pods := [subject.target for subject in self.subjects if subject.inside]:
             self._pods = ProbePods(self._cluster, from_pods, directory / results.POD_SAMPLES_FILE, self._nodes)
-            self._pods.start()
+            try:
+                self._pods.start()
+            except ProbeError as error:
+                raise UsageError(str(error)) from error
         if outside := [subject.target for subject in self.subjects if not subject.inside]:
             samples = str(directory / results.SAMPLES_FILE)
             self._prober = Prober(Config(targets=outside, samples=samples, max_duration_s=MAX_DURATION_S))

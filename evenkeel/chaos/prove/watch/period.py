@@ -4,15 +4,13 @@ from __future__ import annotations
 
 import signal
 import subprocess
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from math import inf
 from typing import IO
 
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check
 
-POLL_S = 0.1
 COMMAND_CHECK = "command"
 
 
@@ -27,16 +25,6 @@ def collected_signals() -> Iterator[list[int]]:
     finally:
         for number, handler in previous.items():
             signal.signal(number, signal.SIG_DFL if handler is None else handler)
-
-
-def wait_until(is_done: Callable[[], object], seconds: float = inf) -> bool:
-    """Wait until `is_done` returns a true value, and return whether it did within `seconds`."""
-    deadline = time.monotonic() + seconds
-    while not is_done():
-        if time.monotonic() >= deadline:
-            return False
-        time.sleep(POLL_S)
-    return True
 
 
 def run_command(command: str, signals: list[int], say: Callable[[str], None], stdout: IO[str] | None = None) -> Check:

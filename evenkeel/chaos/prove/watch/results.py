@@ -14,10 +14,10 @@ from evenkeel.base.result.matrix import Row, Scenario
 from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.prober.outage import Interval, Window, overlap
+from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.experiment.conclusion.probe_results import evaluate_outage
 from evenkeel.chaos.history.cluster_history import SETTLE_S
 from evenkeel.chaos.prove.watch.attribution import Causes, Disruption, Kind
-from evenkeel.chaos.prove.watch.series import Series
 from evenkeel.chaos.prove.watch.subjects import Subject
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Proof, Result, Target, explain
 from evenkeel.model.impact.columns import SCENARIOS

@@ -15,23 +15,20 @@ from dataclasses import dataclass, field
 from math import inf
 from pathlib import Path
 
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients.helper_pods import pod_state
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Recording, Writer
 from evenkeel.chaos.clients.probes import client, placements
-from evenkeel.chaos.clients.probes.client import FINAL_LOG_READ_TIMEOUT_S, Client
-from evenkeel.chaos.experiment.measuring.clients import START_TIMEOUT_S
-from evenkeel.chaos.experiment.runner import UsageError
-from evenkeel.chaos.experiment.steps.preparation import BASE_PERMISSIONS
+from evenkeel.chaos.clients.probes.client import FINAL_LOG_READ_TIMEOUT_S, MAX_LAG_S, START_TIMEOUT_S, Client
+from evenkeel.chaos.clients.probes.merging import MARGIN_S, PERIOD_S, Merger, Witness
+from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.history.cluster_history import NodeState
-from evenkeel.chaos.prove.watch.merging import MARGIN_S, PERIOD_S, Merger, Witness
-from evenkeel.chaos.prove.watch.period import wait_until
 from evenkeel.chaos.safety import preflight, run_namespace, safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.lease import LeaseBusyError
-from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.state import StateError
 from evenkeel.kube.artifacts.tools import ArtifactError
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
@@ -40,7 +37,6 @@ from evenkeel.kube.rest import Rest
 POD_COUNT = 3  # two are left while one is being replaced
 POLL_S = 1.0
 READ_TIMEOUT_S = 5.0  # a log is long after an outage of the API
-MAX_LAG_S = 3.0  # a log that is older is not current
 GIVE_UP_S = 10.0  # for a log to catch up with the others
 RETRY_S = 5.0  # between two searches for a node, each of which lists all nodes
 LIFETIME_S = 3600.0  # a pod then ends by itself, even if nobody is left to remove it
@@ -100,37 +96,32 @@ class ProbePods:
         """Record the removal of the pods in the journal, create them, and wait for their first samples.
 
         Raises:
-            UsageError: A permission is missing, another run is in progress, or no pod starts.
+            ProbeError: A permission is missing, another run is in progress, or no pod starts.
             ClusterError: A request failed.
         """
         confidential = any(target.from_profile for target in self._targets)
-        needed = [each for each in BASE_PERMISSIONS if each.namespace == run_namespace.NAMESPACE]
-        needed += [*client.PERMISSIONS, *(client.SECRET_PERMISSIONS if confidential else ())]
+        needed = [*run_namespace.PERMISSIONS, *client.PERMISSIONS, *(client.SECRET_PERMISSIONS if confidential else ())]
         if refusals := preflight.require_permissions(self._rest, [*needed, *run_namespace.permissions(self._rest)]):
             missing = ", ".join(refusal.observed for refusal in refusals)
-            raise UsageError(f"--probe-pods: this account {missing}; grant that, or use probes that have a `url`")
-        removals = {client.remove: "remove the probe pods"}
-        if confidential:
-            removals[client.remove_requests] = "remove the probes' Secrets"
+            raise ProbeError(f"--probe-pods: this account {missing}; grant that, or use probes that have a `url`")
         try:
             session = safety_session.for_cluster(self._cluster)
             session.acquire_lease(self._rest)  # or another run would delete the namespace when it ends
-            for action, text in removals.items():
-                session.journal.record("", rollback(action, text, self._cluster, {"run": self._run}))
+            client.record_removal(session.journal, self._cluster, self._run, self._targets)
             session.guard.check()
             self._replenish(self._nodes(), time.monotonic())
         except (GuardError, JournalError, StateError, LeaseBusyError, ArtifactError) as error:
-            raise UsageError(f"--probe-pods: {error}") from error
+            raise ProbeError(f"--probe-pods: {error}") from error
         first = list(self._pods)
         if not first:
             architectures = " or ".join(inside.architectures())
-            raise UsageError(f"--probe-pods needs a Linux node with {architectures} that is Ready and not cordoned")
+            raise ProbeError(f"--probe-pods needs a Linux node with {architectures} that is Ready and not cordoned")
         self._thread.start()
         wait_until(lambda: not any(pod.is_starting for pod in first), START_TIMEOUT_S - MAX_LAG_S)
         if all(pod.is_starting for pod in first):
             probe = first[0].client
             state = f"on {probe.node} it is {pod_state(probe.read_pod())} ({probe.log_problem or 'its log is empty'})"
-            raise UsageError(f"no probe pod reported in time: {state}; see the events of the namespace evenkeel")
+            raise ProbeError(f"no probe pod reported in time: {state}; see the events of the namespace evenkeel")
 
     def recordings(self) -> list[Recording]:
         """Return the latest samples of each pod that runs."""
