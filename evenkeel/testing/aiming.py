@@ -30,7 +30,7 @@ def arguments(
         return {"app": app}
     named = aim.parse(on)
     if isinstance(named, aim.NamedPod) and not named.namespace:
-        named = replace(named, namespace=_namespace(run, app, run_names_app))
+        named = replace(named, namespace=namespace(run, app, run_names_app))
     experiment, fault = runner.find_experiment(name, target)
     selection.check_aim(experiment, fault, named)
     if target in fault.choosing_targets:
@@ -53,12 +53,17 @@ def default_target(name: str, settings: Settings) -> str:
 def without_unneeded_application(name: str, target: str, settings: Settings) -> Settings:
     """Return a block's settings without the default application, unless the fault or a stop condition needs one."""
     experiment, fault = runner.find_experiment(name, target)
-    is_probed = settings.stop_after_outage or settings.load_profile().stop.outage_s
-    is_needed = is_probed or selection.needs_application(fault, experiment.target, settings.on)
+    is_needed = is_probed(settings) or selection.needs_application(fault, experiment.target, settings.on)
     return settings if is_needed else replace(settings, app=())
 
 
-def _namespace(run: Settings, app: str | None, run_names_app: bool) -> str:
+def is_probed(settings: Settings) -> bool:
+    """Return whether a limit on outages makes every block probe an application."""
+    return bool(settings.stop_after_outage or settings.load_profile().stop.outage_s)
+
+
+def namespace(run: Settings, app: str | None, run_names_app: bool) -> str:
+    """Return the namespace of an object that a test names without one."""
     if app is not None:
         return application.parse(app, run.namespace)[0].namespace
     if run_names_app:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Any
@@ -22,13 +22,14 @@ from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
+from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.experiment import Experiment as Definition
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.rest import Rest
-from evenkeel.testing import aiming
+from evenkeel.testing import aiming, changes
 from evenkeel.testing.fault_block import FaultBlock, entered
 from evenkeel.testing.outcome import Outcome
 
@@ -86,6 +87,51 @@ class Chaos:
             settings = aiming.without_unneeded_application(name, target, settings)
         target = target or aiming.default_target(name, settings)
         return self._block(*runner.find_experiment(name, target), settings, start=start)
+
+    def patched(
+        self, name: str, patch: Mapping[str, Any], *, app: str | None = None
+    ) -> AbstractContextManager[FaultBlock]:
+        """Keep an object patched during a `with` statement, with the same safeguards as `fault`.
+
+        For a workload, the block begins when its controller has seen the patch, and with 0 replicas when its pods are
+        gone. The rollback restores only the fields that the patch changed. Until then, their values are in a private
+        file in the state directory. The test fails if the patch changes nothing, if the API server ignores a part of
+        it, or if something else reverts it.
+
+        The object must be cluster-scoped, a workload, or in the namespace of `app` or one of `disruption.namespaces`.
+        The blast radius is computed for a workload's replicas and template, a Service's selector, a budget's limits, a
+        pod, and a node's labels, taints and cordon. Other patches need `--accept-outage`.
+
+        Args:
+            name: The object, as KIND/[NAMESPACE/]NAME. KIND is written as for kubectl, such as `deploy` or
+                `clusters.postgresql.cnpg.io`. The namespace has the same default as in `fault`.
+            patch: A JSON merge patch: None removes a field, and a list replaces the whole list.
+            app: An application that must be healthy before and after. The default is the patched workload, or else
+                that of `--app`.
+
+        Raises:
+            ValueError: `name` is malformed.
+        """
+        __tracebackhide__ = True
+        named = changes.find_object(name, self._settings, app, self._run_names_app())
+        settings = self._settings_with(app=app or (named.workload and (named.workload,)))
+        settings = changes.with_applications(settings, named, names_app=app is not None or self._run_names_app())
+        fault = Patch(named, patch, settings.open_cluster().confined_to)
+        return self._block(changes.experiment(fault), fault, settings)
+
+    def observe(self, *, app: str | None = None) -> AbstractContextManager[FaultBlock]:
+        """Follow an application while the code in a `with` statement changes it, such as by `helm upgrade`.
+
+        Nothing is injected, and the change is neither checked nor undone. Leaving the block waits for up to 300 seconds
+        until the rollout has finished, and then for a healthy cluster; `FaultBlock.wait_for_recovery` can wait longer.
+        The test fails if that times out, if a stop condition triggers, or if nothing has happened to the application's
+        pods 30 seconds after the code ends. Once a fault may explain their changes, its spec must have changed too.
+
+        Args:
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
+        """
+        __tracebackhide__ = True
+        return changes.observing(self._block, self._settings_with(app=app))
 
     def _block(
         self, experiment: Definition, fault: Fault, settings: Settings, *, start: bool = True

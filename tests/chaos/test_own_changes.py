@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import logging
 import secrets
+import subprocess
+import sys
 import threading
 import time
 from base64 import b64encode
@@ -20,6 +22,7 @@ from msgspec.structs import replace
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import stop_conditions
+from evenkeel.chaos.faults.changes import edit
 from evenkeel.chaos.faults.changes.observed import ObservedChange
 from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.fault import Timing
@@ -40,6 +43,12 @@ NODE = "/api/v1/nodes/a"
 LABELS = {"app": "web", "tier": "front"}
 CONTAINERS = {"containers": [{"name": "web", "image": "web:1"}], "automountServiceAccountToken": False}
 NEW_TEMPLATE = {"template": {"metadata": {"annotations": {"version": "2"}}}}
+UNDO_NEWEST = """
+import pathlib, sys
+from evenkeel.chaos.safety import journal, rollback
+from evenkeel.kube.clusters import reopen
+rollback.apply_rollback(journal.Journal(pathlib.Path(sys.argv[1])).pending()[0].rollback, reopen)
+"""
 DEFINITION = """
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -259,6 +268,37 @@ def test_a_taint_that_others_add_outlasts_the_rollback(shop: Shop, chaos: Chaos)
     with chaos.patched("node/a", {"spec": {"taints": [own]}}):
         shop.rest.merge(NODE, {"spec": {"taints": [own, other]}})
     assert shop.read(NODE)["spec"]["taints"] == [other]
+
+
+def test_the_rollback_of_a_stateful_set_deletes_only_its_stuck_pod(
+    shop: Shop, cluster: Settings, tmp_path: Path
+) -> None:
+    template = {"metadata": {"labels": {"app": "db"}}, "spec": CONTAINERS}
+    path = shop.create(
+        "apps/v1/statefulsets", "db", spec={"selector": {"matchLabels": {"app": "db"}}, "template": template}
+    )
+    before = shop.read(path)
+    edit.Edit.between(before, edit.send(shop.rest, path, before, {"spec": NEW_TEMPLATE})).save(tmp_path / "edit")
+    shop.rest.merge(f"{path}/status", {"status": {"observedGeneration": 3, "updateRevision": "old"}})
+    pods = {}
+    for name, revision in {"db-0": "old", "db-1": "new", "db-2": "new", "other-0": "new"}.items():
+        owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": name[:-2], "uid": "1", "controller": True}
+        metadata = {"name": name, "labels": {"controller-revision-hash": revision}, "ownerReferences": [owner]}
+        pods[name] = shop.create("pods", name, metadata=metadata, spec=CONTAINERS)
+    shop.rest.merge(f"{pods['db-2']}/status", {"status": {"phase": "Running", **READY}})
+    for _ in range(2):  # a rollback may be repeated
+        edit.undo(cluster.open_cluster(), path, before["metadata"]["uid"], str(tmp_path / "edit"))
+    assert shop.read(path)["spec"] == before["spec"]
+    assert set(pods.values()) - set(shop.pods()) == {pods["db-1"]}
+
+
+def test_another_process_can_undo_the_patch_from_the_journal(shop: Shop, chaos: Chaos, cluster: Settings) -> None:
+    labels = []
+    with suppress(Failed), chaos.patched("node/a", {"metadata": {"labels": {"pool": "old"}}}):
+        journal = safety_session.for_cluster(cluster.open_cluster()).journal
+        subprocess.run([sys.executable, "-c", UNDO_NEWEST, journal.path], check=True)
+        labels.append(shop.read(NODE)["metadata"].get("labels"))
+    assert labels == [None]
 
 
 def test_another_object_of_the_same_name_is_left_alone(shop: Shop, accepting: Chaos) -> None:

@@ -34,7 +34,6 @@ from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.lease import LeaseBusyError
-from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.chaos.safety.state import StateError
 from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError, Unsupported
@@ -129,9 +128,7 @@ def _start_probe_pods(
     if not candidates:
         raise ClusterError("no node can run a probe pod")
     run = f"observation-{secrets.token_hex(3)}"
-    arguments = {"run": run}
-    session.journal.record("", rollback(client.remove, "remove the probe pods", context.cluster, arguments))
-    session.journal.record("", rollback(client.remove_requests, "remove their Secrets", context.cluster, arguments))
+    client.record_removal(session.journal, context.cluster, run, targets)
     session.guard.check()
     for first in range(0, len(targets), inside.MAX_TARGETS):
         part = targets[first : first + inside.MAX_TARGETS]

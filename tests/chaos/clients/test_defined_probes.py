@@ -103,7 +103,7 @@ def test_clients_whose_log_stalls_during_an_outage_do_not_end_the_observation(
         return (500, {"message": "the kubelet does not respond"}) if stalled else read_log(pod, lines)
 
     monkeypatch.setattr(kubelet, "log", stalling)
-    monkeypatch.setattr(clients, "MAX_SAMPLE_AGE_S", 1.0)
+    monkeypatch.setattr(clients, "MAX_LAG_S", 1.0)
     chosen, fault = runner.find_experiment("pod-kill")
     with http_server(lambda _: response(500 if time.monotonic() < api.app_recovers_at else 201)) as (port, _):
         create_service(api, "web", ports=[{"port": port}])

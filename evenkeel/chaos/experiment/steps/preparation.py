@@ -196,13 +196,14 @@ def _outside_namespace(applications: Sequence[Application], confined_to: str) ->
 
 def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
     """Return all API permissions that an experiment with `fault` needs. Raises `RestError` if a request fails."""
+    of_fault = fault_permissions(fault.requirements.permissions, context.applications)
     return [
         *(() if context.cluster.confined_to else run_namespace.permissions(context.rest)),
         *common_permissions(
             context.applications, has_clients=bool(context.internal_routes), confined_to=context.cluster.confined_to
         ),
         *(NODE_POD_PERMISSIONS if context.cluster.uses_node_pods and fault.requirements.capabilities else ()),
-        *fault_permissions(fault.requirements.permissions, context.applications),
+        *(each.within(context.cluster.confined_to) for each in of_fault),  # a block may have no application
     ]
 
 

@@ -15,15 +15,21 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.faults.pods.revisions import kept_pods
 from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
 from evenkeel.chaos.safety.state import refuse_foreign
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.merging import value_at, with_value, without
-from evenkeel.kube.rest import Rest, RestError
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.workload import StatefulSet
+from evenkeel.kube.rest import Rest, RestError, resource_path
 
 Manifest = dict[str, Any]
 Field = tuple[str, ...]
 
+CONTROLLER_TIMEOUT_S = 10.0
+TEMPLATE = ("spec", "template")
 _VERSION = ("metadata", "resourceVersion")
 _SET_BY_SERVER = (
     _VERSION,
@@ -126,4 +132,28 @@ def undo(cluster: Cluster, path: str, uid: str, edit_file: str) -> None:
     current = rest.find(path, Manifest) if edit.forward else None
     if current is not None and current["metadata"]["uid"] == uid:
         send(rest, path, current, edit.inverse(current))
+        is_stateful_set = (current["apiVersion"], current["kind"]) == ("apps/v1", "StatefulSet")
+        if is_stateful_set and value_at(edit.forward, TEMPLATE):
+            _force_rollback(rest, path)
     os.truncate(file, 0)  # this also works on a full disk
+
+
+def _force_rollback(rest: Rest, path: str) -> None:
+    """Delete the unready pods of a reverted template, for which a StatefulSet would wait forever.
+
+    Source: Kubernetes documentation, "StatefulSets", section "Forced rollback".
+    """
+    for _ in attempts(CONTROLLER_TIMEOUT_S, every_s=0.2):
+        manifest = rest.get(path, Manifest)
+        workload = msgspec.convert(manifest, StatefulSet)
+        if workload.status.observed_generation >= workload.metadata.generation:
+            break
+    else:
+        raise RollbackError(f"StatefulSet {workload.name}: its controller has not seen the restored template yet")
+    if workload.spec.update_strategy.type != "RollingUpdate":
+        return
+    query = {"labelSelector": f"controller-revision-hash!={value_at(manifest, ('status', 'updateRevision'))}"}
+    for pod in rest.items(resource_path("pods", workload.namespace), Pod, query):
+        is_own = pod.controller and (pod.controller.kind, pod.controller.name) == (workload.kind, workload.name)
+        if is_own and not (pod.ready or pod.metadata.deletion_timestamp or pod.name in kept_pods(workload)):
+            rest.delete_by_uid(resource_path("pods", pod.namespace, pod.name), pod.metadata.uid)

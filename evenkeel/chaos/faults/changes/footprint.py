@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterable
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 import msgspec
 
+from evenkeel.chaos.context.application import Workload
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.faults.changes.edit import Edit, Manifest, fields
+from evenkeel.chaos.faults.pods.revisions import rollout_bounds
 from evenkeel.chaos.safety.blast_radius import LIST_TIMEOUT_S, Footprint
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.node_matching import matches_node_affinity, toleration_matches
@@ -20,7 +23,6 @@ from evenkeel.kube.objects.pod import Pod, PodSpec, PodTemplate
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
 from evenkeel.kube.rest import resource_path
 from evenkeel.kube.selectors import matches_map
-from evenkeel.kube.snapshot.views.rollout import update_bounds
 
 _METADATA = {"metadata.labels", "metadata.annotations"}
 _ROLLOUT = {"spec.template", "spec.strategy", "spec.updateStrategy", "spec.paused"}
@@ -46,16 +48,23 @@ def _of_pods(pods: Iterable[Pod], namespace: str = "", max_pods: float = math.in
     return Footprint(uids={pod.metadata.uid for pod in pods}, namespace=namespace, max_pods=max_pods)
 
 
-def _of_workload(
-    context: ExperimentContext, old: Deployment | StatefulSet, new: Deployment | StatefulSet, changed: set[str]
-) -> Footprint:
+def _of_workload(context: ExperimentContext, old: Workload, new: Workload, changed: set[str]) -> Footprint:
     pods = context.pods(old.namespace, old.spec.selector)
     if "spec.template" in changed and _leaves_a_service(context, old.namespace, old.spec.template, new.spec.template):
         return _of_pods(pods, old.namespace)
     kept = min(desired_replicas(old), desired_replicas(new))
     if changed & _ROLLOUT:  # the rollback is a rollout too, with the old strategy
-        kept -= max(update_bounds(each, desired_replicas(each)).unavailable for each in (old, new))
+        kept -= max(rollout_bounds(each).unavailable for each in (old, new))
     return _of_pods(pods, old.namespace, desired_replicas(old) - kept if kept > 0 else math.inf)
+
+
+def _of_daemon_set(context: ExperimentContext, old: DaemonSet, new: DaemonSet, changed: set[str]) -> Footprint:
+    """Its pods may serve their nodes without a Service, so only a rolling update is bounded."""
+    placement = attrgetter("node_name", "node_selector", "affinity", "tolerations")
+    hit = _of_workload(context, old, new, changed)
+    if hit.max_pods == math.inf or placement(old.spec.template.spec) != placement(new.spec.template.spec):
+        raise ClusterError("the DaemonSet may lose all of its pods, and it is not known what depends on them")
+    return hit
 
 
 def _leaves_a_service(context: ExperimentContext, namespace: str, old: PodTemplate, new: PodTemplate) -> bool:
@@ -125,6 +134,7 @@ _WORKLOAD = {"spec.replicas", *_ROLLOUT, *_SETTINGS, *_METADATA}
 _RULES = {
     ("apps/v1", "Deployment"): _Rule(Deployment, _WORKLOAD, _of_workload),
     ("apps/v1", "StatefulSet"): _Rule(StatefulSet, _WORKLOAD, _of_workload),
+    ("apps/v1", "DaemonSet"): _Rule(DaemonSet, _WORKLOAD, _of_daemon_set),
     ("v1", "Service"): _Rule(Service, {"spec.selector"}, _of_service),
     ("v1", "Node"): _Rule(Node, {"spec.unschedulable", "spec.taints", "metadata.labels"}, _of_node),
     ("policy/v1", "PodDisruptionBudget"): _Rule(  # it stops no pod; a drain reads it for its own footprint

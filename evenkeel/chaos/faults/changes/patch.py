@@ -98,11 +98,10 @@ class Patch(Fault):
         self._after: Manifest = {}
         scope = APP_NAMESPACE if confined_to and named.namespace == confined_to else named.namespace
         resource = named.resource
-        self.requirements = Requirements(
-            permissions=tuple(
-                Permission(verb, resource.name, resource.group, scope, named.name) for verb in ("get", "patch")
-            )
-        )
+        needed = [Permission(verb, resource.name, resource.group, scope, named.name) for verb in ("get", "patch")]
+        if named.kind == application.STATEFUL_SET and value_at(self._patch, edit.TEMPLATE):
+            needed.append(Permission("delete", "pods", "", scope))  # for the rollback
+        self.requirements = Requirements(permissions=tuple(needed))
         namespace = named.name if named.kind == "Namespace" else named.namespace
         self.disruption = Disruption(
             footprints=lambda context, _: footprints(context, self._before, self._after),

@@ -1,0 +1,58 @@
+"""Makes blocks of a test's own changes: `Chaos.patched` and `Chaos.observe`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, closing, contextmanager
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.faults.changes.observed import ObservedChange
+from evenkeel.chaos.faults.changes.patch import NamedObject
+from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.rest import Rest
+from evenkeel.testing import aiming
+from evenkeel.testing.fault_block import FaultBlock
+
+
+def experiment(fault: Fault) -> Experiment:
+    """Return the experiment for a fault that has no file."""
+    return Experiment(
+        name=fault.id,
+        title=fault.title.capitalize(),
+        fault=fault.id,
+        target=next(iter(fault.targets)),
+        observe_s=fault.timing.observe_s,
+        healthy_within_s=fault.timing.healthy_within_s,
+        settle_s=fault.timing.settle_s,
+    )
+
+
+def find_object(name: str, run: Settings, app: str | None, run_names_app: bool) -> NamedObject:
+    """Return the object that a test names. The test fails if its kind is unknown. Raises `ValueError`."""
+    __tracebackhide__ = True
+    try:
+        return NamedObject.find(Rest.for_cluster(run.open_cluster()), name, aiming.namespace(run, app, run_names_app))
+    except ClusterError as error:
+        raise pytest.fail.Exception(f"patch: {error}", pytrace=False) from None
+
+
+def with_applications(settings: Settings, named: NamedObject, *, names_app: bool) -> Settings:
+    """Return the settings with the patched workload among the applications, and without one that nobody has named."""
+    if named.workload:
+        return replace(settings, app=tuple(dict.fromkeys([*settings.applications, named.workload])))
+    return settings if names_app or aiming.is_probed(settings) else replace(settings, app=())
+
+
+@contextmanager
+def observing(
+    block: Callable[[Experiment, Fault, Settings], AbstractContextManager[FaultBlock]], settings: Settings
+) -> Iterator[FaultBlock]:
+    """Follow the applications within a block that injects nothing."""
+    __tracebackhide__ = True
+    with closing(ObservedChange()) as fault, block(experiment(fault), fault, settings) as change:
+        yield change
