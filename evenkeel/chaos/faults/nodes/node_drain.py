@@ -11,13 +11,8 @@ from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, replacements
 from evenkeel.chaos.faults.disruption import Disruption
-<<<<<<< HEAD
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
-from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evict_once, evictable, uncordon
-=======
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
-from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evictable, uncordon
->>>>>>> newfaults
+from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evict_once, evictable, uncordon
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods
@@ -122,12 +117,8 @@ class NodeDrain(Fault):
     )
     timing = Timing(healthy_within_s=240)
     # The budgets set the pace of the evictions, so the replacement has no time limit.
-<<<<<<< HEAD
     observers = (Poll(blocked_drain_poller), Steps(node_failures.untimed_failure_steps), Steps(node_emptied_steps))
-=======
-    observers = (Steps(node_failures.untimed_failure_steps), Steps(node_emptied_steps))
     persistence = Persistence(is_cordoned)
->>>>>>> newfaults
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         return replace(node_failures.chosen_node(context), target=target)

@@ -34,12 +34,8 @@ class NodePowerCut(Fault):
     requirements = Requirements(capabilities={Capability.NODE_POWER})
     disruption = node_failures.SOAK_SAFE_NODE_DISRUPTION
     timing = Timing(observe_s=(8, 460))
-<<<<<<< HEAD
     observers = (Steps(node_failures.failure_steps), Until(is_noticed))
-=======
-    observers = (Steps(node_failures.failure_steps),)
     persistence = node_failures.POWERED_OFF
->>>>>>> newfaults
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         if isinstance(context.on, NamedNode) and node_failures.is_control_plane(context, context.on.name):
