@@ -184,6 +184,8 @@ class FakeApi:
             case "GET":
                 return (200, self.objects[path]) if path in self.objects else (404, {"message": "not found"})
             case "POST" if path.endswith("/eviction"):
+                if not self.disruptions_allowed:
+                    return 429, {"message": "the budget allows no disruption"}
                 return self._delete(path.removesuffix("/eviction"), collection=False)
             case "POST":
                 return self._create(path, body)

@@ -127,7 +127,7 @@ def test_bounds_follow_the_strategy(
     api: FakeApi, context: ExperimentContext, strategy: dict[str, Any], expected: tuple[int, int]
 ) -> None:
     add_rollout(api, strategy)
-    bounds = revisions.rollout_bounds(context.deployment())
+    bounds = revisions.rollout_bounds(context.workload())
     assert (bounds.unavailable, bounds.surge) == expected
 
 

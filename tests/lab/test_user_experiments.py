@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos.context.application import parse
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.experiment import runner
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
@@ -36,4 +36,4 @@ def test_user_experiment_is_measured_verified_and_rolled_back(
     assert result.proof.proven
     assert {"app", "api-write"} <= {target.name for target in result.targets if target.requests}
     assert context.health_problems() == []
-    assert context.deployment().spec.replicas == 4
+    assert desired_replicas(context.workload()) == 4

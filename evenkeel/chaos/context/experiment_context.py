@@ -14,7 +14,7 @@ from evenkeel.chaos.context.labelled_system import LabelledSystem
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.guarded import ChangeContext, GuardedRest, guarded
 from evenkeel.chaos.safety.preflight import ClusterState, require_healthy
-from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.cluster import Lease, Node
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.objects.workload import DaemonSet, Deployment
@@ -77,18 +77,6 @@ class ExperimentContext(msgspec.Struct):
             RestError: The request failed, or the workload does not exist.
         """
         return application.workload(self.rest, self.applications[0])
-
-    def deployment(self) -> Deployment:
-        """Return the target workload, for faults that require a Deployment.
-
-        Raises:
-            RestError: The workload could not be read.
-            ClusterError: The workload is not a Deployment.
-        """
-        workload = self.workload()
-        if not isinstance(workload, Deployment):
-            raise ClusterError(f"this fault needs a Deployment, and {self.app} is not one: name one with --app")
-        return workload
 
     def app_pods(self, selector: LabelSelector | None = None) -> list[Pod]:
         """Return the application's pods that have not finished. Raises `RestError` if they can't be listed."""

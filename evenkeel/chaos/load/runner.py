@@ -120,7 +120,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str) -> tuple[Re
     try:
         with _load_context(cluster, settings, profile, variant) as context:
             result.target = (
-                settings.app if variant == OWN_SERVICE_VARIANT else f"{context.namespace}/{SERVICE_UNDER_TEST}"
+                str(settings.app) if variant == OWN_SERVICE_VARIANT else f"{context.namespace}/{SERVICE_UNDER_TEST}"
             )
             try:
                 with own_traffic.measured(context, scenario.controls[0]) as own_figures:

@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.base.result.matrix import Scenario
+from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults.victim import NoVictimError
-from evenkeel.chaos.prove import aimed
 from tests.chaos.prove.applications import application, cell, plan, service, targets
 
 
@@ -21,11 +21,10 @@ def test_the_plan_aims_a_node_failure_only_at_workers() -> None:
 
 
 def test_the_power_cut_of_a_worker_refuses_a_control_plane_node(settings: Settings) -> None:
-    experiment, fault = runner.find_experiment(aimed.PowerCutOf.id)
+    experiment, fault = runner.find_experiment("node-power-cut")
     context = preparation.open_run(experiment, settings, fault).context
-    by_role = {node.control_plane: node.name for node in context.nodes()}
-    assert aimed.PowerCutOf(by_role[False]).select(context, experiment.target).nodes == (by_role[False],)
+    context.on = NamedNode("worker-1")
+    assert fault.select(context, experiment.target).nodes == ("worker-1",)
+    context.on = NamedNode("master-1")
     with pytest.raises(NoVictimError, match="is a control-plane node"):
-        aimed.PowerCutOf(by_role[True]).select(context, experiment.target)
-    fault = aimed.ControlPlanePowerCutOf(by_role[True])
-    assert set(fault.control_plane_targets) == set(fault.targets)
+        fault.select(context, experiment.target)

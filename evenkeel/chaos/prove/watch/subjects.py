@@ -134,7 +134,8 @@ def selectors(estimates: Estimates, subjects: list[Subject]) -> Mapping[str, Map
 
 def _applications(row: Row) -> list[Application]:
     workloads = (reference.split(" ", 1) for reference in row.workloads)
-    return [Application(kind, *name.split("/", 1)) for kind, name in workloads if kind in FAULT_KINDS]
+    keys = [(kind, *name.split("/", 1)) for kind, name in workloads if kind in FAULT_KINDS]
+    return [Application(kind, namespace, name) for kind, namespace, name in keys]
 
 
 def _needs(rows: Mapping[str, Row], name: str) -> frozenset[str]:
