@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.kube.clusters.cluster import ClusterError, Direction
 from evenkeel.kube.clusters.nodes import partition, timer
 from evenkeel.kube.clusters.nodes.machine import Machine
@@ -84,6 +85,24 @@ def test_wakeup_packet_from_a_peer_ends_a_partition_that_blocks_the_shell(
         is_off=never_off,
     )
     assert time.monotonic() - started_at < 20, "the timer ended it, not the wake-up packet"
+    node_one.check_output(NO_LEFTOVERS_SCRIPT)
+
+
+def test_packets_from_a_peer_renew_the_timer_of_an_unreachable_node(
+    machines: Machines, node_one: Machine, node_two: Machine
+) -> None:
+    machines.needs_network = True  # type: ignore[misc]
+    partition_node(node_one, longest_s=5)
+    for _ in attempts(6, 0.5):
+        node_two.check_output(timer.datagram_script(node_one.node.address, timer.RENEWAL_PORT))
+    assert not machines.reachable("one")
+    wait_until_reachable(machines, "one")
+
+
+def test_renewal_after_the_rollback_leaves_nothing(node_one: Machine) -> None:
+    partition_node(node_one)
+    timer.roll_back(node_one, "cut", partition.rollback_script("cut"), send_wakeup=lambda _: None, is_off=never_off)
+    node_one.check_output(timer.renewal_script(["cut"]))
     node_one.check_output(NO_LEFTOVERS_SCRIPT)
 
 

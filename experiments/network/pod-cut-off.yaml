@@ -1,0 +1,34 @@
+title: A pod of the application is cut off from the network
+description: >-
+  Its processes keep running, but all packets to and from it are dropped, including those of established connections
+  and of the kubelet's probes. Clients must soon be served by the other pods. A pod with `hostNetwork` is refused.
+tags: [F-52]
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
+  - name: evenkeel
+    provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas, and every node is Ready
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: nodes-are-ready
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
+method:
+  - type: action
+    name: pod-cut-off
+    provider:
+      type: python
+      module: evenkeel.chaos.toolkit
+      func: run_fault
+      arguments: {fault: F-52, target: any, observe_s: [10, 90], healthy_within_s: 360}
