@@ -82,4 +82,5 @@ def faults_markdown() -> str:
             "",
         ]
         lines += [f"- `--target {target}`: {description}" for target, description in fault.targets.items()]
+        lines += [f'- In a test: `on="{kind.syntax}"`' for kind in fault.aims if kind.syntax]
     return "\n".join([*lines, ""])

@@ -28,7 +28,7 @@ RUNTIME = Victim(kind="Service", name="containerd", nodes=("worker-1",))
 
 
 def context(**parts: Any) -> ExperimentContext:
-    return cast(ExperimentContext, SimpleNamespace(app="Deployment shop/web", internal_routes=(), **parts))
+    return cast(ExperimentContext, SimpleNamespace(app="Deployment shop/web", internal_routes=(), on=None, **parts))
 
 
 def fake_rest(respond: Callable[[str], bytes]) -> SimpleNamespace:

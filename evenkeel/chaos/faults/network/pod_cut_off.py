@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.context.aim import NamedPod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence
 from evenkeel.chaos.faults.network import edge_filters
@@ -32,6 +33,7 @@ class PodCutOff(Fault):
     title = "cut a pod off from the network"
     targets = {"any": "a Ready pod of the application"}
     application_targets = tuple(targets)
+    aims = (NamedPod,)
     requirements = unresponsive.REQUIREMENTS
     disruption = unresponsive.DISRUPTION
     timing = unresponsive.TIMING

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
+from evenkeel.chaos.context.aim import NamedPod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence
 from evenkeel.chaos.faults.node_files import shell
@@ -31,6 +32,7 @@ class ProcessFreeze(Fault):
     title = "freeze a pod's processes"
     targets = {"any": "a Ready pod of the application"}
     application_targets = tuple(targets)
+    aims = (NamedPod,)
     requirements = unresponsive.REQUIREMENTS
     disruption = unresponsive.DISRUPTION
     timing = unresponsive.TIMING

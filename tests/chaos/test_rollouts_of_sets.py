@@ -1,0 +1,151 @@
+"""Rollouts with the real API server and controllers, and only the generated role. Pods are marked Ready, not run."""
+
+from __future__ import annotations
+
+import json
+import secrets
+import subprocess
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.aim import NamedWorkloads
+from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import role, runner
+from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.testing import Chaos
+from tests import apiserver
+from tests.apiserver import ApiServer
+from tests.chaos.fake_api import node
+
+pytestmark = pytest.mark.integration(waits=True)
+
+RUNNING = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}
+Deploy = Callable[..., Settings]
+
+
+def administrator(server: ApiServer, app: str = "default/any") -> ExperimentContext:
+    cluster = Settings(kubeconfig=str(server.kubeconfig)).open_cluster()
+    return ExperimentContext(cluster, Rest.for_cluster(cluster), parse(app))
+
+
+def mark_pods_ready(rest: Rest, ended: threading.Event) -> None:
+    while not ended.wait(0.3):
+        with suppress(RestError):
+            for pod in rest.items("/api/v1/pods", Pod):
+                if not pod.ready and pod.spec.containers[0].readiness_probe is None:
+                    rest.merge(resource_path("pods", pod.namespace, pod.name, "status"), RUNNING)
+
+
+@pytest.fixture(scope="module")
+def server() -> Iterator[ApiServer]:
+    with apiserver.running() as running:
+        rest = administrator(running).rest
+        for number in (1, 2, 3):
+            rest.post("/api/v1/nodes", node(f"worker-{number}"))
+        command = [
+            str(running.kubectl_path.with_name("kube-controller-manager")),
+            f"--kubeconfig={running.kubeconfig}",
+            "--controllers=statefulset,daemonset,deployment,replicaset,serviceaccount",
+            "--leader-elect=false",
+            "--secure-port=0",
+        ]
+        ended = threading.Event()
+        with subprocess.Popen(command, stderr=subprocess.DEVNULL) as controllers:
+            threading.Thread(target=mark_pods_ready, args=(rest, ended), daemon=True).start()
+            yield running
+            ended.set()
+            controllers.kill()
+
+
+@pytest.fixture
+def deploy(server: ApiServer, state: Path, quick: Path, tmp_path: Path) -> Iterator[Deploy]:
+    """Yield a function that creates a workload with three pods, and returns the settings for it."""
+    settings = Settings(
+        kubeconfig=str(tmp_path / "kubeconfig"), profile="lab", context_named_by_user=True, allow_disruption=True
+    )
+
+    def create(kind: str, **spec: Any) -> Settings:
+        name = f"app-{secrets.token_hex(4)}"
+        app = f"{kind}/default/{name}"
+        pod = {"containers": [{"name": "app", "image": "app"}], "tolerations": [{"operator": "Exists"}]}
+        spec["template"] = {"metadata": {"labels": {"app": name}}, "spec": pod}
+        spec |= {"replicas": 3, "selector": {"matchLabels": {"app": name}}}
+        workload = json.dumps({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name}, "spec": spec})
+        server.apply(f"{role.manifests([catalogue.fault('F-26')], parse(app))}---\n{workload}")
+        token = server.kubectl("-n", "evenkeel", "create", "token", role.NAME).strip()
+        server.write_kubeconfig(Path(settings.kubeconfig), {"token": token})
+        context = administrator(server, app)
+        assert any(len(context.app_pods()) == 3 and not context.health_problems() for _ in attempts(60, 0.2))
+        return replace(settings, app=app)
+
+    yield create
+    runner.clean_up(settings)
+
+
+def updated_pods(server: ApiServer) -> int:
+    return sum(TAG_ANNOTATION in pod.annotations for pod in administrator(server).rest.items("/api/v1/pods", Pod))
+
+
+@pytest.mark.parametrize(
+    ("kind", "strategy", "target", "updated"),
+    [
+        ("StatefulSet", {}, "good", 3),
+        ("StatefulSet", {"type": "RollingUpdate", "rollingUpdate": {"partition": 1}}, "good", 2),
+        ("StatefulSet", {}, "bad", 1),
+        ("StatefulSet", {}, "rollback", 0),
+        ("DaemonSet", {}, "good", 3),
+        ("DaemonSet", {}, "bad", 1),
+    ],
+)
+def test_a_revision_is_rolled_out_and_leaves_no_trace(
+    server: ApiServer,
+    deploy: Deploy,
+    request: pytest.FixtureRequest,
+    kind: str,
+    strategy: dict[str, Any],
+    target: str,
+    updated: int,
+) -> None:
+    with Chaos(deploy(kind, updateStrategy=strategy), request).fault("rolling-update", target=target) as rollout:
+        rollout.wait_for_recovery(within_s=60)
+        assert updated_pods(server) == updated
+    assert TAG_ANNOTATION not in server.kubectl("get", f"{kind},pods,controllerrevisions", "-o", "json")
+
+
+def test_several_workloads_are_hit_at_once(server: ApiServer, deploy: Deploy, request: pytest.FixtureRequest) -> None:
+    first, second = deploy("Deployment"), deploy("Deployment")
+    apps = (*first.applications, *second.applications)
+    settings = replace(first, app=apps, on=NamedWorkloads(apps))
+    assert runner.plan("pod-kill", settings).planned_action.count("app-") == 2
+    with Chaos(settings, request).fault("rolling-update") as rollout:
+        rollout.wait_for_recovery(within_s=60)
+        assert updated_pods(server) == 6
+    assert updated_pods(server) == 0
+
+
+@pytest.mark.parametrize(
+    ("kind", "strategy", "cause"),
+    [
+        ("StatefulSet", {"type": "OnDelete"}, "OnDelete"),
+        ("StatefulSet", {"type": "RollingUpdate", "rollingUpdate": {"partition": 3}}, "partition 3"),
+        ("DaemonSet", {"type": "OnDelete"}, "OnDelete"),
+        ("DaemonSet", {"rollingUpdate": {"maxUnavailable": "67%"}}, "--accept-outage"),
+    ],
+)
+def test_a_rollout_of_no_pod_or_of_all_at_once_is_refused(
+    deploy: Deploy, kind: str, strategy: dict[str, Any], cause: str
+) -> None:
+    [refusal] = runner.plan("rolling-update", deploy(kind, updateStrategy=strategy)).refusals
+    assert cause in refusal
