@@ -1,0 +1,52 @@
+"""`chaos.patched` and `chaos.observe` with real controllers and kubelets."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.chaos.experiment import runner
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.workload import Deployment
+from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.selectors import matches
+from evenkeel.lab.lab import Lab
+from evenkeel.testing import Chaos
+
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
+
+WEB = resource_path("apps/v1/deployments", "reference", "web")
+
+
+@pytest.fixture
+def chaos(lab: Lab, request: pytest.FixtureRequest) -> Iterator[Chaos]:
+    settings = replace(runner.settings_for(lab, allow_disruption=True), accept_outage=True)
+    yield Chaos(settings, request)
+    runner.clean_up(settings)
+
+
+def readiness(rest: Rest) -> dict[str, bool]:
+    selector = rest.get(WEB, Deployment).spec.selector
+    pods = rest.items(resource_path("pods", "reference"), Pod)
+    return {pod.name: pod.ready for pod in pods if matches(selector, pod.labels) and not pod.finished}
+
+
+def test_a_workload_has_no_pod_while_it_is_patched_to_zero(lab: Lab, chaos: Chaos) -> None:
+    rest = Rest.for_cluster(lab)
+    replicas = sum(readiness(rest).values())
+    with chaos.patched("deployment/reference/web", {"spec": {"replicas": 0}}):
+        assert readiness(rest) == {}
+    assert sum(readiness(rest).values()) == replicas
+
+
+def test_an_observed_rollout_is_over_when_its_block_ends(lab: Lab, chaos: Chaos) -> None:
+    rest = Rest.for_cluster(lab)
+    for version in ("2", None):  # the second change restores the template
+        old = readiness(rest)
+        with chaos.observe(app="reference/web"):
+            rest.merge(WEB, {"spec": {"template": {"metadata": {"annotations": {"version": version}}}}})
+        new = readiness(rest)
+        assert new.keys().isdisjoint(old)
+        assert sum(new.values()) == sum(old.values())
