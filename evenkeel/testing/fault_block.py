@@ -113,6 +113,7 @@ def entered(block: Block, *, start: bool, recording: AbstractContextManager[None
     try:
         with recording, block.opened():
             block.prepare()
+            block.require_sustainable()
             if start:
                 _inject(block)
             yield FaultBlock(block)

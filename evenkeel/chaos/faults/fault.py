@@ -20,6 +20,7 @@ from evenkeel.chaos.faults.observers import FaultObserver
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.cluster import ClusterError
 
 Evidence = Mapping[str, Any]
 """Values that only the fault can change, by a description of each, such as `{"boot id of worker-1": "…"}`."""
@@ -35,6 +36,29 @@ class Timing:
     healthy_within_s: float = _DEFAULTS.healthy_within_s
     settle_s: float = _DEFAULTS.settle_s
     verify_timeout_s: float = 30.0  # for the evidence to show the injection
+
+
+class UnprovenError(ClusterError):
+    """A change would have no effect, or has had none."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class BlockEnd:
+    """What `Fault.finish` needs to know about its block."""
+
+    timeout_s: float
+    check: Callable[[], None]  # it raises if a wait must end
+    next_fault: float  # the monotonic time at which a fault of another kind was first injected within it, or infinity
+
+
+@dataclass(frozen=True)
+class Persistence:
+    """How to tell that a fault is still in place. A block can't pass if its fault has ended before the rollback."""
+
+    is_in_place: Callable[[ExperimentContext, Victim], bool] | None = None
+    """A function for a fault whose proof a recovery can change. Without one, `verify` must still succeed."""
+    ends_by_itself: Callable[[ExperimentContext, Victim], bool] = lambda context, victim: False
+    """A function that says whether an early end is by design. The fault then runs only as an experiment."""
 
 
 class Fault(ABC):
@@ -64,6 +88,7 @@ class Fault(ABC):
     timing: Timing = Timing()
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()
+    persistence: Persistence | None = None  # None for an event, such as a kill, as opposed to a state
 
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:
@@ -89,6 +114,14 @@ class Fault(ABC):
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether the evidence shows that the injection took effect. By default, every value must differ."""
         return all_changed(before, after)
+
+    def finish(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:  # noqa: B027 - optional
+        """Complete the proof at the end of the block, before the rollback. Stop conditions still apply.
+
+        Raises:
+            UnprovenError: The block did not have the fault that it was meant to have.
+            ClusterError: The fault did not finish in time, or the cluster could not be read.
+        """
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback | None:
         """Return the rollback, which is recorded before the injection; None if the cluster must recover by itself."""

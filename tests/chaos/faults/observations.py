@@ -15,7 +15,8 @@ from evenkeel.chaos.history.observer import Change
 
 CONTROL_PLANE_NODE = Victim(kind="Node", name="master-1", nodes=("master-1",))
 CONTEXT = cast(
-    ExperimentContext, SimpleNamespace(app_name="web", app_namespace="reference", app="Deployment reference/web")
+    ExperimentContext,
+    SimpleNamespace(app_name="web", app_namespace="reference", app="Deployment reference/web", on=None),
 )
 
 

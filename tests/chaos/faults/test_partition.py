@@ -155,7 +155,7 @@ def test_each_target_isolates_its_nodes_and_has_a_rollback(
     target: str, injection_call: tuple[object, ...], rollback_call: tuple[object, ...], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cluster = FakeCluster()
-    context = cast(ExperimentContext, SimpleNamespace(cluster=cluster, app="Deployment reference/web"))
+    context = cast(ExperimentContext, SimpleNamespace(cluster=cluster, on=None, app="Deployment reference/web"))
     monkeypatch.setattr(
         "evenkeel.chaos.faults.etcd.etcd.leadership", lambda _: SimpleNamespace(leader="master-2", term=3)
     )
@@ -175,4 +175,4 @@ def test_target_halves_needs_a_second_zone(monkeypatch: pytest.MonkeyPatch) -> N
     monkeypatch.setattr("evenkeel.chaos.faults.etcd.etcd.leadership", lambda _: SimpleNamespace(leader="m", term=3))
     monkeypatch.setattr("evenkeel.chaos.faults.elections.components_led_from", lambda *_: [])
     with pytest.raises(NoVictimError, match="no second zone"):
-        Partition().select(cast(ExperimentContext, SimpleNamespace(cluster=cluster)), "halves")
+        Partition().select(cast(ExperimentContext, SimpleNamespace(cluster=cluster, on=None)), "halves")

@@ -9,12 +9,12 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.chaos.context.aim import NamedZone
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.victim import NoVictimError
-from evenkeel.chaos.prove.aimed import OutageOf
 from evenkeel.chaos.safety.preflight import ClusterState
 from evenkeel.chaos.safety.rollback import apply_rollback
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError, Node
@@ -53,7 +53,7 @@ def fake_context(nodes: Sequence[Node], pods: Mapping[str, int]) -> ExperimentCo
     provider = SimpleNamespace(name="made-up", nodes=lambda: list(nodes), reference=lambda: {"provider": "made-up"})
     state = cluster_state(nodes)
     parts = {"cluster": provider, "app_pods": lambda: app, "cluster_state": lambda: state}
-    return cast(ExperimentContext, SimpleNamespace(app="Deployment shop/web", **parts))
+    return cast(ExperimentContext, SimpleNamespace(app="Deployment shop/web", on=None, **parts))
 
 
 def cluster_state(nodes: Sequence[Node]) -> ClusterState:
@@ -82,7 +82,9 @@ def test_target_follower_selects_the_other_zone_with_most_pods() -> None:
 
 
 def test_a_planned_outage_hits_the_named_zone() -> None:
-    victim = OutageOf("zone-c").select(fake_context(cluster(), {"worker-1": 3, "worker-3": 1}), "leader")
+    context = fake_context(cluster(), {"worker-1": 3, "worker-3": 1})
+    context.on = NamedZone("zone-c")
+    victim = ZoneOutage().select(context, "leader")
     assert (victim.nodes, victim.replicas) == (("master-3", "worker-3"), 1)
 
 

@@ -35,6 +35,7 @@ class NodePowerCut(Fault):
     disruption = node_failures.SOAK_SAFE_NODE_DISRUPTION
     timing = Timing(observe_s=(8, 460))
     observers = (Steps(node_failures.failure_steps), Until(is_noticed))
+    persistence = node_failures.POWERED_OFF
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         if isinstance(context.on, NamedNode) and node_failures.is_control_plane(context, context.on.name):
