@@ -30,7 +30,7 @@ def markdown() -> str:
     for name in testing.MODULES:
         exported = getattr(testing, name)
         parts.append(f"## {name}")
-        parts += _class(exported) if inspect.isclass(exported) else _function(_definition(exported))
+        parts += _class(name, exported) if inspect.isclass(exported) else _function(_definition(exported))
     marker = _definition(under_fault)
     marker.returns = None
     parts += ["## pytest.mark.under_fault", *_function(marker)]
@@ -41,7 +41,7 @@ def _definition(value: Any) -> Any:
     return ast.parse(textwrap.dedent(inspect.getsource(value))).body[0]
 
 
-def _class(cls: type) -> Iterator[str]:
+def _class(title: str, cls: type) -> Iterator[str]:
     yield _prose(inspect.getdoc(cls) or "")
     body: list[ast.stmt] = []
     for base in cls.__mro__:
@@ -56,11 +56,11 @@ def _class(cls: type) -> Iterator[str]:
         if isinstance(node, ast.AnnAssign) and not (name := ast.unparse(node.target)).startswith("_"):
             text = ast.literal_eval(following.value) if isinstance(following, ast.Expr) else ""
             attributes.append(_attribute(name, node.annotation, text))
-        elif isinstance(node, ast.FunctionDef) and node.returns and not node.name.startswith("_"):
+        elif isinstance(node, ast.FunctionDef) and node.returns and re.match("[a-z]|__call__", node.name):
             if any("property" in ast.unparse(decorator) for decorator in node.decorator_list):
                 attributes.append(_attribute(node.name, node.returns, ast.get_docstring(node) or ""))
             else:
-                methods += [f"### {cls.__name__}.{node.name}", *_function(node)]
+                methods += [f"### `{title}.{node.name}`", *_function(node)]
     yield "\n".join(attributes)
     yield from methods
 
