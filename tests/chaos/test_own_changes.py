@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from msgspec import to_builtins
 from msgspec.structs import replace
 
 from evenkeel.chaos.context.settings import Settings
@@ -184,8 +185,9 @@ def accepting(chaos: Chaos, cluster: Settings, request: pytest.FixtureRequest) -
 
 
 @pytest.fixture
-def result(request: pytest.FixtureRequest) -> Callable[[], Any]:
-    return lambda: request.node.user_properties[-1][1]
+def result(chaos: Chaos, accepting: Chaos) -> Callable[[], Any]:
+    """Return what the last block alone has shown. Its recorded verdict also depends on the test and its clients."""
+    return lambda: to_builtins((accepting._records or chaos._records)[-1].closed)
 
 
 def test_a_kind_is_found_by_each_of_its_names_unless_that_is_ambiguous(shop: Shop) -> None:
