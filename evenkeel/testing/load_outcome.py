@@ -47,14 +47,14 @@ class LoadOutcome:
 def run(request: Request, name: str, variant: str, rates: Rates | None, settings: Settings) -> LoadOutcome:
     """Run a load test and record its result. The scenario's own controls share one run, and divide its figures."""
     __tracebackhide__ = True
-    control = request.node.stash.get(CONTROL_KEY, None)
-    is_shared = control is not None and control.id in catalogue.find_scenario(name).controls
+    control_id = request.node.stash[CONTROL_KEY].id if CONTROL_KEY in request.node.stash else ""
+    is_shared = control_id in catalogue.find_scenario(name).controls
     results = request.config.stash.setdefault(_SHARED_RESULTS, {}) if is_shared else {}
     if (name, variant, rates) not in results:
         results[name, variant, rates] = runner.run(name, settings, variant, rates)
     result = results[name, variant, rates]
     request.node.user_properties.append((LOAD_REPORT_PROPERTY, msgspec.to_builtins(result)))
-    figures = [figure for figure in result.metrics if not is_shared or figure.control == control.id]
+    figures = [figure for figure in result.metrics if not is_shared or figure.control == control_id]
     if (expect := controls.collector(request)) is not None:
         _evaluate(result, figures, expect)
     elif result.verdict != Verdict.PASS:
