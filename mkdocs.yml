@@ -31,6 +31,7 @@ nav:
   - Home: index.md
   - first-week.md
   - Tutorials:
+      - tutorial/first-tests.md
       - tutorial/first-audit.md
       - tutorial/prove-an-application.md
   - How-to guides:

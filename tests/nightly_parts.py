@@ -18,6 +18,7 @@ PARTS = (
     "stateful",
     "platform",
     "controls",
+    "examples",
 )
 """CONTRIBUTING.md says what each one tests."""
 WITHOUT_CONTROL_PLANE_FAULTS = frozenset({"dependencies", "prove", "stateful", "platform", "controls"})

@@ -53,7 +53,7 @@ def test_a_comment_may_follow_a_separator_without_a_space() -> None:
 
 
 def test_values_of_real_manifests_match_the_pyyaml_constructor() -> None:
-    for path in EXAMPLES.rglob("*.yaml"):
+    for path in set(EXAMPLES.rglob("*.yaml")) - set(EXAMPLES.rglob("templates/*")):
         text = path.read_text()
         assert [value for value, _ in load_documents(text)] == list(yaml.load_all(text, yaml.CSafeLoader)), path
 

@@ -1,0 +1,4 @@
+groups:
+  - name: example-etcd
+    rules:
+      - {alert: MemberDown, expr: 'up{job="example-etcd"} == 0', for: 2s}
