@@ -79,12 +79,11 @@ class Table:
         return [int(b64decode(entry["value"])) for entry in answer.get("kvs", [])]
 
     def _call(self, method, **fields):
-        member, members = self._member, sorted(self._db.members)
         try:
-            return self._db.call(member, method, **fields)
+            return self._db.call(self._member, method, **fields)
         except requests.RequestException:
-            if self._member == member:  # calls overlap, and another may have moved on
-                self._member = members[members.index(member) - 1]
+            members = sorted(self._db.members)
+            self._member = members[members.index(self._member) - 1]
             raise
 
 

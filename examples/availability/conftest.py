@@ -52,6 +52,13 @@ def db(install):
 
 
 @pytest.fixture
+def strict_budget(db):
+    db.release.upgrade(maxUnavailable=0)
+    yield
+    db.release.upgrade(maxUnavailable=1)
+
+
+@pytest.fixture
 def table(db, request):
     """An empty table for one test, in a database whose members all respond."""
     eventually(lambda: db.in_sync() == db.members, within_s=30)

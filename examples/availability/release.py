@@ -21,6 +21,7 @@ class Release:
         self.chart = chart
         self.namespace = f"example-{chart}"
         self.api = kr8s.api(kubeconfig=str(chaos.kubeconfig), context=chaos.context)
+        self.api.timeout = 10
         self.values = {}
         self._environment = {"KUBECONFIG": str(chaos.kubeconfig), "HELM_KUBECONTEXT": chaos.context or ""}
         self._host = host
@@ -51,7 +52,7 @@ class Release:
         return Node.get(self.get(Pod, pod).spec.nodeName, api=self.api)
 
     def exec(self, pod, *command):
-        """Run a command in a pod and return its output. Raises `kr8s.ExecError` if it fails."""
+        """Run a command in a pod once that is Ready, and return its output. A failure raises an exception."""
         return self.get(Pod, pod).exec(list(command)).stdout.decode()
 
     def address(self, service):

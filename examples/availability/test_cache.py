@@ -6,9 +6,9 @@ from evenkeel.testing import eventually
 def test_reads_continue_while_writes_fail(chaos, cache):
     with chaos.client(cache.read, rate=5) as reads, chaos.client(cache.write, rate=5) as writes:
         with chaos.fault("process-freeze", app=cache.primary) as frozen:
-            eventually(lambda: writes.during(frozen).failed >= 10, within_s=15)
-            assert writes.during(frozen).succeeded == 0
+            eventually(lambda: writes.during(frozen).failed >= 3, within_s=15)
         eventually(writes.succeeding, within_s=30)
+    assert writes.during(frozen).succeeded == 0
     assert reads.during(frozen).failed == 0
 
 

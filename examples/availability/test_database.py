@@ -29,10 +29,10 @@ def test_an_isolated_leader_acknowledges_no_write(chaos, db):
     with chaos.client(lambda: db.etcdctl(old, "put", "colour", "blue"), rate=0.5, timeout_s=10) as inside:
         with chaos.fault("pod-cut-off", app=db.app, on=f"pod/{old}") as cut:
             eventually(lambda: db.leader() != old, within_s=15)
-            eventually(lambda: inside.during(cut).failed >= 2, within_s=30)
-            assert inside.during(cut).succeeded == 0
+            eventually(lambda: inside.during(cut).failed >= 3, within_s=30)
             assert "blue" in db.etcdctl(old, "get", "colour", "--consistency=s")  # the client does reach it
         eventually(inside.succeeding, within_s=30)
+    assert inside.during(cut).succeeded == 0
 
 
 def test_all_members_are_in_sync_after_the_leader_crashes(chaos, db, table):
@@ -64,7 +64,7 @@ def test_an_upgrade_and_its_downgrade_lose_no_write(chaos, db, table):
         db.release.upgrade(quotaMiB=before)
         eventually(lambda: db.quotas_mib() == [before] * 3, within_s=20)
     assert writes.lost == []
-    assert writes.success_rate > 0.7
+    assert writes.max_outage_s < 20
 
 
 def test_an_upgrade_in_steps_loses_no_write(chaos, db, table):

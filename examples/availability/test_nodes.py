@@ -5,12 +5,11 @@ import time
 from evenkeel.testing import eventually
 
 
-def test_a_budget_keeps_a_drain_blocked(chaos, db):
+def test_a_budget_keeps_a_drain_blocked(chaos, db, strict_budget):
     node = db.release.node_of("db-0").name
-    with chaos.patched(f"poddisruptionbudget/{db.release.namespace}/db", {"spec": {"maxUnavailable": 0}}):
-        with chaos.fault("node-drain", app=db.app, on=f"node/{node}", target="blocked"):
-            time.sleep(5)  # the drain keeps trying
-            assert db.in_sync() == db.members
+    with chaos.fault("node-drain", app=db.app, on=f"node/{node}", target="blocked"):
+        time.sleep(5)  # the drain keeps trying
+        assert db.in_sync() == db.members
 
 
 def test_the_leader_leaves_a_node_that_is_marked_for_retirement(chaos, db, table):

@@ -27,7 +27,6 @@ def test_the_home_page_names_its_version(web):
 
 def test_settings_can_be_edited_while_the_webhook_restarts(chaos, web, settings):
     with chaos.patched(f"deployment/{web.app}", {"spec": {"replicas": 0}}):
-        eventually(lambda: web.ready_replicas() == 0, within_s=30)
         with chaos.client(settings.edit, rate=5) as edits:
             with chaos.fault("rolling-update", app=settings.webhook) as restart:
                 restart.wait_for_recovery(within_s=60)

@@ -57,7 +57,8 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: GOMAXPROCS, value: "1"}
-          readinessProbe: {httpGet: {path: /readyz, port: 2379}, periodSeconds: 1, timeoutSeconds: 2}
+          # kr8s runs commands only in Ready pods, and a test needs that while a member is cut off.
+          readinessProbe: {httpGet: {path: /readyz, port: 2379}, periodSeconds: 1, failureThreshold: 90}
           resources: {requests: {cpu: 100m, memory: 64Mi}}
           volumeMounts: [{name: data, mountPath: /data}]
   volumeClaimTemplates:
