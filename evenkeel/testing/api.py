@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -13,9 +13,11 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.audit.expect import Expect
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.pytest_options import is_set, usable_flag
 from evenkeel.base.result.model import Experiment, Verdict
+from evenkeel.chaos.checks import evaluation
 from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.read_back import ReadBack
 from evenkeel.chaos.clients.functions.schedule import Schedule
@@ -24,7 +26,6 @@ from evenkeel.chaos.context.application import resolve
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.experiment import Experiment as Definition
@@ -32,14 +33,19 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
+from evenkeel.kube.kubeconfig import contexts
 from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
-from evenkeel.testing.clients import Client, FunctionClient, LocustClient, Writes, outage_over, running
+from evenkeel.testing import aiming, controls, load_outcome
+from evenkeel.testing.block_record import BlockRecord
+from evenkeel.testing.clients import AnyClient, Client, FunctionClient, LocustClient, Writes, outage_over, running
 from evenkeel.testing.fault_block import FaultBlock, entered
+from evenkeel.testing.load_outcome import LoadOutcome
 from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
+from evenkeel.testing.running_test import Request
+from evenkeel.testing.with_check import WithCheck
 
-ZONE_FAULT = "F-09"
 _HEADLINES = {
     Verdict.FAIL: "did not survive",
     Verdict.UNKNOWN: "is not known to survive",
@@ -48,22 +54,38 @@ _HEADLINES = {
 
 
 class Chaos:
-    """Runs faults for one test. Get it from the fixture `chaos`."""
+    """Runs faults and clients on one cluster. Tests, and fixtures of any scope, get it from the fixture `chaos`."""
 
     def __init__(
-        self, settings: Settings, request: pytest.FixtureRequest, before_fault: Callable[[], None] = lambda: None
+        self,
+        settings: Settings,
+        request: Request,
+        before_fault: Callable[[], None] = lambda: None,
     ) -> None:
         self._settings = settings
         self._request = request
         self._before_fault = before_fault
         self._clients: list[Client] = []  # also those whose blocks have ended
+        self._records: list[BlockRecord] = []
+        self._with_check = WithCheck()
         self._metrics = Metrics(settings)
+
+    @property
+    def kubeconfig(self) -> Path:
+        """The cluster's kubeconfig, for Helm or kr8s. If $KUBECONFIG lists several files, this is that list."""
+        return self._settings.open_cluster().kubeconfig
+
+    @property
+    def context(self) -> str:
+        """The cluster's context. Always pass it with `kubeconfig`, whose current context may be another."""
+        return self._settings.context or contexts(self.kubeconfig)[0]
 
     def fault(
         self,
         name: str,
         *,
         app: str | None = None,
+        on: str | None = None,
         target: str = "",
         edges: Sequence[str] | None = None,
         start: bool = True,
@@ -78,13 +100,22 @@ class Chaos:
 
         Args:
             name: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
-            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is the owner of the pod that `on` names, or else
+                that of `--app`. A fault on a named node or zone, or on the control plane, needs none.
+            on: The victim: "pod/NAME", "pod/NAMESPACE/NAME", "node/NAME" or "zone/NAME". A pod's namespace defaults to
+                that of `app`, of `--app`, of `--namespace` or of the context. The test fails if it does not exist.
             target: One of the fault's targets, which are its variants.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
             start: If False, the fault is only checked and prepared, and `FaultBlock.start` injects it.
+
+        Raises:
+            ValueError: `on` is malformed, or the fault or its target can't be aimed at it.
         """
         __tracebackhide__ = True
-        settings = self._settings_with(app=app, edges=edges)
+        settings = self._settings_with(edges=edges, **self._aim(name, on, app, target))
+        if app is None and not self._run_names_app():
+            settings = aiming.without_unneeded_application(name, target, settings)
+        target = target or aiming.default_target(name, settings)
         return self._block(*runner.find_experiment(name, target), settings, start=start)
 
     def _block(
@@ -96,13 +127,20 @@ class Chaos:
         # A limit on outages protects the application whether or not the test has a client for it.
         block_type = MeasuredBlock if stop_conditions.outage_limit_s(run) else Block
         on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
-        return entered(
-            block_type(run, [stop_conditions.on_watchdog(run), *on_outage]), start=start, record=self._record
-        )
+        block = block_type(run, [stop_conditions.on_watchdog(run), *on_outage])
+        return self._with_check.expect(experiment.name, entered(block, start=start, recording=self._recording(block)))
 
-    def _record(self, block: Block) -> None:
-        result = collection.of_block(block.run).result()
-        self._request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))
+    @contextmanager
+    def _recording(self, block: Block) -> Iterator[None]:
+        record = BlockRecord(block.run)
+        self._records.append(record)
+        try:
+            yield
+        finally:
+            record.close(self._request.node, self._clients)
+
+    def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
+        return self._with_check.expect(f"client {client.name}", running(client, self._clients))
 
     def client(
         self, call: Callable[[], object], *, rate: float = 10, timeout_s: float = 5, name: str | None = None
@@ -127,7 +165,7 @@ class Chaos:
             ValueError: `rate` or `timeout_s` is not a positive, finite number.
         """
         schedule = Schedule(name or name_of(call), lambda _: call(), rate, timeout_s)
-        return running(FunctionClient(schedule), self._clients)
+        return self._client(FunctionClient(schedule))
 
     def writes(
         self, write: Callable[[int], object], *, read_back: ReadBack, rate: float = 10, timeout_s: float = 5
@@ -146,7 +184,7 @@ class Chaos:
         Raises:
             ValueError: `rate` or `timeout_s` is not a positive, finite number.
         """
-        return running(Writes(write, read_back, rate, timeout_s), self._clients)
+        return self._client(Writes(write, read_back, rate, timeout_s))
 
     def locust(
         self,
@@ -177,7 +215,7 @@ class Chaos:
         )
         traffic = locustfiles.configured(settings, settings.load_profile())
         assert traffic is not None
-        return running(LocustClient(traffic, locustfiles.default_host(settings)), self._clients)
+        return self._client(LocustClient(traffic, locustfiles.default_host(settings)))
 
     def query(self, promql: str) -> list[InstantSample]:
         """Evaluate a PromQL expression now, and return its series, each with `labels` and a `value`.
@@ -193,6 +231,7 @@ class Chaos:
         fault: str,
         *,
         app: str | None = None,
+        on: str | None = None,
         target: str = "",
         edges: Sequence[str] | None = None,
         locustfile: str | Path | None = None,
@@ -209,6 +248,7 @@ class Chaos:
         Args:
             fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
             app: The application, as [KIND/]NAMESPACE/NAME. Only that of `--app` gets the run's URL and traffic.
+            on: The victim, as for `fault`. A worker or zone must run a pod of the application.
             target: One of the fault's targets. A zone outage hits the zone with most of the application's pods.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
             locustfile: The traffic during the fault, relative to the test's file.
@@ -219,14 +259,14 @@ class Chaos:
                 locustfile. The default is the policy's limit, also where the tier need not survive this fault.
 
         Raises:
-            ValueError: `max_outage_s` is negative or not finite.
+            ValueError: `max_outage_s` is negative or not finite, or `on` does not suit the fault.
         """
         __tracebackhide__ = True
         if max_outage_s is not None and not 0 <= max_outage_s < math.inf:
             raise ValueError(f"max_outage_s={max_outage_s} is not a limit: give a finite number of seconds, at least 0")
         self._before_fault()
         arguments = {
-            "app": app,
+            **self._aim(fault, on, app, target),
             "edges": edges,
             "locustfile": None if locustfile is None else str(self._request.path.parent / locustfile),
             "locust_host": host,
@@ -234,13 +274,72 @@ class Chaos:
             "locust_spawn_rate": spawn_rate,
             "max_outage_s": max_outage_s,
         }
-        settings = self._settings_with(must_survive=True, **arguments)
+        return self._survived(fault, target, self._settings_with(must_survive=True, **arguments))
+
+    def measure(self, fault: str, *, app: str | None = None, target: str = "") -> Outcome:
+        """Inject a fault under Evenkeel's own probes, wait for the recovery, roll it back, and judge it by the policy.
+
+        This is `assert_survives` for controls. The application's tier decides whether it must survive the fault. Each
+        missed objective and failed check becomes a finding, and a fault without a verdict makes the control `unknown`;
+        the control goes on in both cases. A fault that the cluster does not support ends it as not applicable. Any
+        other test fails unless the verdict is `pass`.
+
+        A fault that has no verdict because other work starved the machine is injected once more.
+
+        Args:
+            fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
+            target: One of the fault's targets, which are its variants.
+        """
+        __tracebackhide__ = True
+        self._before_fault()
+        settings = self._settings_with(app=app)
+        if (expect := controls.collector(self._request)) is None:
+            return self._survived(fault, target, settings)
+        result = controls.run_experiment(self._request, fault, target, settings)
+        evaluation.evaluate(result, expect)
+        return Outcome(result, expect)
+
+    def targets(self, fault: str) -> Iterator[str]:
+        """Yield the targets of a fault that this cluster supports. A control's report names the others."""
+        expect = controls.collector(self._request) or Expect()
+        return evaluation.available_targets(runner.find_experiment(fault)[1], self._settings.open_cluster(), expect)
+
+    def load_test(self, name: str, *, variant: str = "", rates: tuple[float, float] | None = None) -> LoadOutcome:
+        """Run one of Evenkeel's load tests, which deploys a service, sends Locust's traffic to it, and removes it.
+
+        In a control, each missed objective becomes a finding. Any other test fails unless the verdict is `pass`.
+
+        Args:
+            name: A name from `evenkeel explain load`.
+            variant: One of its variants. The variant `own` of `autoscaling` loads `--app` at `--app-url` instead.
+            rates: For `autoscaling`, the requests a second outside the peak and during it.
+
+        Raises:
+            NotApplicable: In a control, the cluster lacks something that the load test needs.
+        """
+        __tracebackhide__ = True
+        self._before_fault()
+        return load_outcome.run(self._request, name, variant, rates, self._settings)
+
+    def _survived(self, fault: str, target: str, settings: Settings) -> Outcome:
+        __tracebackhide__ = True
         result = self._run(fault, target, settings)
         if result.verdict != Verdict.PASS:
-            headline = f"{settings.app} {_HEADLINES[result.verdict]} {result.name}"
+            subject = settings.app if isinstance(settings.app, str) else settings.app[0]
+            headline = f"{subject} {_HEADLINES[result.verdict]} {result.name}"
             pytest.fail(f"{headline}\n{result_text(result)}", pytrace=False)
         self._request.node.add_report_section("call", "evenkeel", result_text(result))
         return Outcome(result)
+
+    def _aim(self, name: str, on: str | None, app: str | None, target: str) -> dict[str, Any]:
+        __tracebackhide__ = True
+        return aiming.arguments(
+            name, self._settings, on=on, app=app, target=target, run_names_app=self._run_names_app()
+        )
+
+    def _run_names_app(self) -> bool:
+        return self._settings.app != OPTIONS["app"].default or is_set(self._request.config, "app")
 
     def _settings_with(self, **arguments: Any) -> Settings:
         """Return the run's settings with those arguments of a test that are not None."""
@@ -258,7 +357,7 @@ class Chaos:
         """Return the run's settings without those that describe its `--app`. The test fails if that is unclear."""
         __tracebackhide__ = True
         settings = self._settings
-        if settings.app != OPTIONS["app"].default or is_set(self._request.config, "app"):
+        if self._run_names_app():
             settings = replace(settings, app_url="", app_header=[], app_ca="", app_expect="")
             return replace(settings, locustfile="", locust_host="", policy_traffic=False)
         if settings.app_url or (_locustfile(settings) and not has_locustfile):
@@ -272,9 +371,7 @@ class Chaos:
     def _run(self, fault: str, target: str, settings: Settings) -> Experiment:
         """Run the fault and record its result for the reports. A signal ends the session afterwards."""
         __tracebackhide__ = True
-        fault_id = runner.find_experiment(fault)[1].id
-        if not target and fault_id == ZONE_FAULT:
-            target = runner.busiest_target(fault, settings)
+        target = target or aiming.default_target(fault, settings)
         with interrupt.track_signals() as was_interrupted:
             result = runner.run(fault, settings, target)
             self._request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager
 
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base import progress
 from evenkeel.base.result.model import Verdict
 from evenkeel.chaos.experiment.block import Block, StepError
 from evenkeel.chaos.experiment.conclusion import collection
@@ -61,6 +62,7 @@ class FaultBlock:
         """Wait until Kubernetes has done what it can while the fault lasts: replace pods, or finish a rollout or drain.
 
         The test fails if that takes longer than `within_s` seconds from the injection; each fault has a default.
+        For a blocked drain, which goes on when the test lets it, they count from this call.
 
         Raises:
             RuntimeError: The fault is not in place.
@@ -69,11 +71,13 @@ class FaultBlock:
         run = self._run
         if self.times.proven == NEVER or self.times.rollback_started < NEVER:
             raise RuntimeError(f"{self} is not in place; wait for the recovery within its block, after its start")
-        if within_s is not None:
-            run.experiment = replace(run.experiment, observe_s=(0, within_s))
+        limits = run.experiment.observe_s
+        shortest_s, timeout_s = limits if within_s is None else (0, within_s)
+        is_held_up = run.experiment.target in run.fault.retried_targets
+        deadline = (run.clock.now() if is_held_up else self.times.injection_finished) + timeout_s
+        run.experiment = replace(run.experiment, observe_s=(shortest_s, deadline - self.times.injection_finished))
         self._block.wait_for_recovery()
-        timeout_s = run.experiment.observe_s[1]
-        deadline = self.times.injection_finished + timeout_s
+        run.experiment = replace(run.experiment, observe_s=limits)
         steps = recovery_steps(run.fault.observers, run.observed)
         missing = [step.description for step in steps if step.poller and (step.at or NEVER) > deadline]
         if missing or not run.recovered:
@@ -87,14 +91,14 @@ class FaultBlock:
 
 
 @contextmanager
-def entered(block: Block, *, start: bool, record: Callable[[Block], None]) -> Iterator[FaultBlock]:
+def entered(block: Block, *, start: bool, recording: AbstractContextManager[None]) -> Iterator[FaultBlock]:
     """Run a test's code within `block`, and fail the test unless the fault was proven and has ended well.
 
-    An exception of that code comes first, and gets the block's own problems as a note. `record` gets the closed block.
+    An exception of that code comes first, and gets the block's own problems as a note. `recording` encloses the block.
     """
     __tracebackhide__ = True
     try:
-        with block.opened():
+        with recording, block.opened():
             block.prepare()
             if start:
                 _inject(block)
@@ -107,7 +111,7 @@ def entered(block: Block, *, start: bool, record: Callable[[Block], None]) -> It
             error.add_note(problem)
         raise
     finally:
-        record(block)
+        progress.report(f"{block.run.experiment.name} has ended")
     if block.run.interrupted:
         raise Interrupted(MESSAGE)
     if problem := _problem(block):
@@ -118,6 +122,7 @@ def _inject(block: Block) -> None:
     block.start()
     if block.run.times.proven == NEVER:
         raise StepError(block, "; ".join(block.run.problems))
+    progress.report(f"{block.run.experiment.name} is in place")
 
 
 def _problem(block: Block) -> str:

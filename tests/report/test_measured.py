@@ -66,6 +66,12 @@ def test_a_measurement_agrees_with_or_refutes_its_estimate(
     assert (str(measurement.impact), measurement.agreement) == (impact, agreement)
 
 
+def test_the_block_of_a_test_fills_no_cell() -> None:
+    unhurt = experiment(target(0))
+    assert measured_cell(CART, LIMITED, [unhurt]).effect is Effect.OK
+    assert measured_cell(CART, LIMITED, [replace(unhurt, test="test_it.py::test_it")]) == LIMITED
+
+
 def test_a_measurement_settles_a_race_at_termination() -> None:
     cause = Cause(object="Deployment shop/cart", what="may stop too early", code=CauseCode.NO_SHUTDOWN_DELAY)
     race = replace(ONE_THIRD, scenario=Scenario.DRAIN, fault="F-08", seconds=2, possible=True, causes=[cause])

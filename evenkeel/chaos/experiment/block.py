@@ -105,8 +105,7 @@ class Block:
             if sessions := [other.session for other in self._other_runs() if other.session is not None]:
                 run.session = sessions[0]
                 self._earlier_entries = frozenset(entry.id for entry in run.session.journal.entries())
-            preparation.start_watchdog(run)
-            preparation.start_observer(run)
+            self._start_watching()
             self._prepare()
 
     def recheck(self) -> None:
@@ -118,6 +117,8 @@ class Block:
     def start(self) -> None:
         """Inject the prepared fault and wait for its proof. Without one, `run.times.proven` stays `NEVER`."""
         with self._step():
+            if self._stopped:  # by another thread, so its rollback is no longer pending
+                raise preparation.NotStartedError("not started: its block had ended")
             injection.read_evidence(self.run)
             conditions = self._conditions()
             stop_conditions.require_clear(conditions)
@@ -153,6 +154,10 @@ class Block:
 
     def _check(self) -> None:
         preparation.check(self.run)
+
+    def _start_watching(self) -> None:
+        preparation.start_watchdog(self.run)
+        preparation.start_observer(self.run)
 
     def _prepare(self) -> None:
         injection.prepare(self.run)
