@@ -23,7 +23,7 @@ class Release:
         self.api = kr8s.api(kubeconfig=str(chaos.kubeconfig), context=chaos.context)
         self.api.timeout = 10
         self.values = {}
-        self._environment = {"KUBECONFIG": str(chaos.kubeconfig), "HELM_KUBECONTEXT": chaos.context or ""}
+        self._environment = {"KUBECONFIG": str(chaos.kubeconfig), "HELM_KUBECONTEXT": chaos.context}
         self._host = host
         self._port_offset = port_offset
 

@@ -17,7 +17,7 @@ def test_the_leader_leaves_a_node_that_is_marked_for_retirement(chaos, db, table
     node = db.release.node_of(old)
     taints = [*node.spec.get("taints", []), {"key": "example.com/retiring", "effect": "NoExecute"}]
     with chaos.writes(table.insert, read_back=table.numbers, rate=5) as writes:
-        with chaos.patched(f"node/{node.name}", {"spec": {"taints": taints}}):
+        with chaos.patched(f"node/{node.name}", {"spec": {"taints": taints}}, app=db.app):
             eventually(lambda: db.leader() != old, within_s=30)
             eventually(writes.succeeding, within_s=15)
         eventually(lambda: old in db.in_sync(), within_s=60)
