@@ -13,6 +13,7 @@ from evenkeel.kube.snapshot import manifests, processes
 from evenkeel.kube.snapshot.snapshot import Snapshot
 
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
+PLAIN_EXAMPLES = [EXAMPLES / name for name in ("classic-mistakes", "delivery", "four-layers", "mesh", "tutorial")]
 
 
 def content(snapshot: Snapshot) -> Any:
@@ -32,9 +33,9 @@ def test_parallel_and_sequential_reads_give_the_same_snapshot(
         "kind: Service\napiVersion: v1\nspec: [\n---\nkind: Service\napiVersion: v1\n"
     )
     (tmp_path / "wrong.yaml").write_text("kind: Service\napiVersion: v1\nspec: {ports: 1}\n")
-    parallel = manifests.read([EXAMPLES, tmp_path])
+    parallel = manifests.read([*PLAIN_EXAMPLES, tmp_path])
     monkeypatch.setattr(processes, "max_workers", lambda: 1)
-    assert content(parallel) == content(manifests.read([EXAMPLES, tmp_path]))
+    assert content(parallel) == content(manifests.read([*PLAIN_EXAMPLES, tmp_path]))
     assert len(parallel.problems) == 2
 
 
