@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from pathlib import Path
@@ -28,6 +28,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
+from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.experiment import Experiment as Definition
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
@@ -36,10 +37,10 @@ from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.kubeconfig import contexts
 from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
-from evenkeel.testing import aiming, controls, load_outcome
+from evenkeel.testing import aiming, changes, controls, load_outcome
 from evenkeel.testing.block_record import BlockRecord
 from evenkeel.testing.clients import AnyClient, Client, FunctionClient, LocustClient, Writes, outage_over, running
-from evenkeel.testing.fault_block import FaultBlock, entered
+from evenkeel.testing.fault_block import FaultBlock, entered, result_of
 from evenkeel.testing.load_outcome import LoadOutcome
 from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
@@ -89,6 +90,7 @@ class Chaos:
         target: str = "",
         edges: Sequence[str] | None = None,
         start: bool = True,
+        probes: bool = False,
     ) -> AbstractContextManager[FaultBlock]:
         """Keep a fault in place during a `with` statement.
 
@@ -107,16 +109,63 @@ class Chaos:
             target: One of the fault's targets, which are its variants.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
             start: If False, the fault is only checked and prepared, and `FaultBlock.start` injects it.
+            probes: If True, Evenkeel's own probes measure the block, which lasts at least until the recovery. The test
+                then fails as with `assert_survives`, and `FaultBlock.outcome` has the measurements.
 
         Raises:
             ValueError: `on` is malformed, or the fault or its target can't be aimed at it.
         """
         __tracebackhide__ = True
-        settings = self._settings_with(edges=edges, **self._aim(name, on, app, target))
-        if app is None and not self._run_names_app():
+        settings = self._settings_with(edges=edges, must_survive=probes, **self._aim(name, on, app, target))
+        if app is None and not probes and not self._run_names_app():
             settings = aiming.without_unneeded_application(name, target, settings)
         target = target or aiming.default_target(name, settings)
         return self._block(*runner.find_experiment(name, target), settings, start=start)
+
+    def patched(
+        self, name: str, patch: Mapping[str, Any], *, app: str | None = None
+    ) -> AbstractContextManager[FaultBlock]:
+        """Keep an object patched during a `with` statement, with the same safeguards as `fault`.
+
+        For a workload, the block begins when its controller has seen the patch, and with 0 replicas when its pods are
+        gone. The rollback restores only the fields that the patch changed. Until then, their values are in a private
+        file in the state directory. The test fails if the patch changes nothing, if the API server ignores a part of
+        it, or if something else reverts it.
+
+        The object must be cluster-scoped, a workload, or in the namespace of `app` or one of `disruption.namespaces`.
+        The blast radius is computed for a workload's replicas and template, a Service's selector, a budget's limits, a
+        pod, and a node's labels, taints and cordon. Other patches need `--accept-outage`.
+
+        Args:
+            name: The object, as KIND/[NAMESPACE/]NAME. KIND is written as for kubectl, such as `deploy` or
+                `clusters.postgresql.cnpg.io`. The namespace has the same default as in `fault`.
+            patch: A JSON merge patch: None removes a field, and a list replaces the whole list.
+            app: An application that must be healthy before and after. The default is the patched workload, or else
+                that of `--app`.
+
+        Raises:
+            ValueError: `name` is malformed.
+        """
+        __tracebackhide__ = True
+        named = changes.find_object(name, self._settings, app, self._run_names_app())
+        settings = self._settings_with(app=app or (named.workload and (named.workload,)))
+        settings = changes.with_applications(settings, named, names_app=app is not None or self._run_names_app())
+        fault = Patch(named, patch, settings.open_cluster().confined_to)
+        return self._block(changes.experiment(fault), fault, settings)
+
+    def observe(self, *, app: str | None = None) -> AbstractContextManager[FaultBlock]:
+        """Follow an application while the code in a `with` statement changes it, such as by `helm upgrade`.
+
+        Nothing is injected, and the change is neither checked nor undone. Leaving the block waits for up to 300 seconds
+        until the rollout has finished, and then for a healthy cluster; `FaultBlock.wait_for_recovery` can wait longer.
+        The test fails if that times out, if a stop condition triggers, or if nothing has happened to the application's
+        pods 30 seconds after the code ends. Once a fault may explain their changes, its spec must have changed too.
+
+        Args:
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
+        """
+        __tracebackhide__ = True
+        return self._with_check.expect("observe", changes.observing(self._block, self._settings_with(app=app)))
 
     def _block(
         self, experiment: Definition, fault: Fault, settings: Settings, *, start: bool = True
@@ -125,7 +174,7 @@ class Chaos:
         self._before_fault()
         run = preparation.open_run(experiment, settings, fault)
         # A limit on outages protects the application whether or not the test has a client for it.
-        block_type = MeasuredBlock if stop_conditions.outage_limit_s(run) else Block
+        block_type = MeasuredBlock if settings.must_survive or stop_conditions.outage_limit_s(run) else Block
         on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
         block = block_type(run, [stop_conditions.on_watchdog(run), *on_outage])
         return self._with_check.expect(experiment.name, entered(block, start=start, recording=self._recording(block)))
@@ -137,7 +186,7 @@ class Chaos:
         try:
             yield
         finally:
-            record.close(self._request.node, self._clients)
+            record.close(result_of(block), self._request.node, self._clients)
 
     def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
         return self._with_check.expect(f"client {client.name}", running(client, self._clients))
@@ -148,7 +197,7 @@ class Chaos:
         """Call a function again and again during a `with` statement, and record what it experiences.
 
         The block begins after the first success, and the test fails if there is none. Within a fault's block, it
-        begins after the first call, which may fail.
+        begins after the first call, which may fail: assert on `errors` that it does so for the right reason.
 
         Calls don't overlap, so one connection can serve them all. The exception is a plain function that exceeds
         `timeout_s`: it is left behind in its thread while the calls go on. An async one is cancelled. All async

@@ -13,6 +13,7 @@ from typer.testing import CliRunner
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
 from evenkeel.base.result.model import Experiment, State, Verdict
 from evenkeel.base.result.plan import Omission, Subject, Untested, Weakness, WeaknessKind
+from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.prove import experiments
@@ -66,7 +67,9 @@ def test_only_the_requested_scenarios_are_selected() -> None:
 
 def test_the_services_that_are_hit_come_first_and_all_others_are_probed_too() -> None:
     shop = application(service("shop/web"), service("shop/agent", kind="DaemonSet"), service("shop/db"))
-    assert experiments.with_probed_services(Settings(), shop, ["shop/db"]).app == "service/shop/db,service/shop/web"
+    assert experiments.with_probed_services(Settings(), shop, ["shop/db"]).app == parse(
+        "service/shop/db,service/shop/web"
+    )
     with pytest.raises(UsageError, match=r"exactly one workload .*behind it is DaemonSet"):
         Scope(service="shop/agent").check(application(shop.services["shop/agent"]))
 

@@ -162,6 +162,7 @@ def test_mistakes_fail_without_a_fault_and_without_frames_of_ours(run: Run, api:
     tests = """
 def test_fault(chaos): chaos.fault("pod-kill")
 def test_client(chaos): chaos.client(ping)
+def test_observe(chaos): chaos.observe()
 def test_innocent(chaos): ...
 def test_misspelt(chaos):
     with chaos.fault("pod-kil"): ...
@@ -187,7 +188,7 @@ class TestCase(unittest.TestCase):
 """
     session = run(tests)
     assert session.outcomes.pop("innocent") == "passed"
-    assert (list(session.outcomes.values()), api.changed) == (["failed"] * 11, [])
+    assert (list(session.outcomes.values()), api.changed) == (["failed"] * 12, [])
     assert [name for name, text in session.failures.items() if "contextlib.py" in text or "evenkeel/" in text] == []
 
 

@@ -20,7 +20,7 @@ from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.context.experiment_context import OtherFaults
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.steps import injection, preparation, recovery, stop_conditions
+from evenkeel.chaos.experiment.steps import injection, preparation, recovery, stop_conditions, sustaining
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
@@ -42,6 +42,7 @@ class _Stack:
     """The blocks that are open on one cluster, outermost first, and what they share."""
 
     blocks: list[Block] = field(default_factory=list)
+    runs: list[ExperimentRun] = field(default_factory=list)  # also those of the blocks that have ended
     monitor: Monitor = field(default_factory=Monitor)
     step_lock: threading.RLock = field(default_factory=threading.RLock)
     signals: Sequence[str] = ()  # the names of those that have arrived
@@ -74,6 +75,7 @@ class Block:
         self._own_conditions = conditions
         self._stack = _Stack()
         self._watching = ExitStack()
+        self._sustainer = sustaining.Sustainer(run)
         self._earlier_entries: frozenset[int] = frozenset()  # of the journal: they belong to enclosing blocks
         self._inner_runs: list[ExperimentRun] = []  # finished ones whose health was left to this block
         self._aborted = False  # nothing is left to do but the rollback
@@ -108,6 +110,12 @@ class Block:
             self._start_watching()
             self._prepare()
 
+    def require_sustainable(self) -> None:
+        """Check that the prepared fault can last as long as the caller's code."""
+        with self._step():
+            if reason := sustaining.why_not_sustainable(self.run):
+                raise preparation.NotStartedError(reason)
+
     def recheck(self) -> None:
         """Check that the victim may still be hit. Call this if time has passed since `prepare`."""
         with self._step():
@@ -123,6 +131,7 @@ class Block:
             conditions = self._conditions()
             stop_conditions.require_clear(conditions)
             self._watching.enter_context(self.run.monitor.watching(conditions, self._roll_back_for_caller))
+            self._sustainer.start()
             injection.inject(self.run)
             self._verify()
 
@@ -134,10 +143,13 @@ class Block:
     def stop(self) -> None:
         """Roll the fault back and wait for a healthy cluster. A second call does nothing."""
         run = self.run
+        with self._step():
+            recovery.finish(run, self._stack.runs)
         with run.monitor.uninterrupted(), self._step():
             if self._stopped:
                 return
             self._stopped = True
+            self._sustainer.confirm()
             self._watching.close()
             if run.monitor.trigger is not None:
                 run.cut_short = True
@@ -182,6 +194,7 @@ class Block:
     def _clean_up(self) -> None:
         run = self.run
         run.observer.stop()
+        self._sustainer.close()
         if run.session is not None:
             failed = run.session.clean_up(keep=self._earlier_entries).failed
             run.problems += [f"not undone: {text}; run `evenkeel cluster heal`" for text in failed]
@@ -284,6 +297,7 @@ class Block:
                 stack.signals = scope.enter_context(graceful_shutdown())
                 scope.enter_context(stack.monitor.interrupting())
             stack.blocks.append(self)
+            stack.runs.append(self.run)
             scope.callback(stack.blocks.remove, self)
             yield
 

@@ -142,6 +142,11 @@ def test_rollout_ends_when_its_target_state_is_reached(target: str, changes: lis
     }
 
 
+def test_a_rollout_is_not_over_while_its_last_pod_is_yet_to_be_created() -> None:
+    changes = rollout_changes(msgspec.structs.replace(rollout_state(0, 0, "n1 n2 n3", 3), missing=1))
+    assert not has_recovered(RollingUpdate().observers, observation_of(changes, 0.5, victim("good")))
+
+
 def verdict_of_bounds(*states: RolloutState) -> str:
     return revisions.check_within_bounds(
         revisions.rollout_states(observation_of(rollout_changes(*states), 0.5)), BOUNDS
@@ -198,7 +203,7 @@ def test_a_new_revision_is_verified_by_its_replica_set() -> None:
 def test_an_update_that_would_never_begin_is_refused(spec: dict[str, Any], message: str) -> None:
     deployment = msgspec.convert({"spec": {"replicas": 4, **spec}}, Deployment)
     [app] = applications = parse("reference/web")
-    fields = SimpleNamespace(app=str(app), applications=applications, rest=None, deployment=lambda: deployment)
+    fields = SimpleNamespace(app=str(app), applications=applications, rest=None, on=None, workload=lambda: deployment)
     context = cast(ExperimentContext, fields)
     refusals = RollingUpdate().disruption.refusals(context, victim("good"))
     assert [message in str(r) for r in refusals] == ([True] if message else [])

@@ -27,6 +27,7 @@ ACTION_NAMES = {
     "delete-webhook",
     "free-etcd-space",
     "power-on-nodes",
+    "reconnect-pod",
     "release-lease",
     "remove-edge-filters",
     "remove-link-impairment",
@@ -51,7 +52,9 @@ ACTION_NAMES = {
     "start-prometheus",
     "stop-load-generator",
     "stop-resource-hog",
+    "thaw-pod",
     "uncordon-node",
+    "undo-patch",
     "uninstall-keda",
 }
 """Journals on users' disks contain these names. Add to the set, but never rename or remove an action."""
