@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import cast
 
 import msgspec
 from msgspec.structs import replace
@@ -134,7 +133,7 @@ def workload(rest: Rest, app: Application) -> Workload:
     if app.is_known_by_pods:
         return _equivalent_of_pods(rest, app)
     if not app.is_custom:
-        return cast(Workload, rest.get(api_path(app), _WORKLOADS.get(app.kind, Deployment)))
+        return rest.get(api_path(app), _WORKLOADS.get(app.kind, Deployment))
 
     def read_deployment(name: str) -> Deployment | None:
         return rest.find(api_path(Application(DEPLOYMENT, app.namespace, name)), Deployment)
