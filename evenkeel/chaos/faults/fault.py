@@ -89,6 +89,9 @@ class Fault(ABC):
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()
     persistence: Persistence | None = None  # None for an event, such as a kill, as opposed to a state
+    finish: Callable[[ExperimentContext, Victim, BlockEnd], None] | None = None
+    """A function that completes the proof at the end of the block, while stop conditions still apply. It raises
+    `UnprovenError` if there is none, and `ClusterError` if the fault does not end in time."""
 
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:
@@ -114,14 +117,6 @@ class Fault(ABC):
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether the evidence shows that the injection took effect. By default, every value must differ."""
         return all_changed(before, after)
-
-    def finish(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:  # noqa: B027 - optional
-        """Complete the proof at the end of the block, before the rollback. Stop conditions still apply.
-
-        Raises:
-            UnprovenError: The block did not have the fault that it was meant to have.
-            ClusterError: The fault did not finish in time, or the cluster could not be read.
-        """
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback | None:
         """Return the rollback, which is recorded before the injection; None if the cluster must recover by itself."""

@@ -105,7 +105,8 @@ def _recovery_deadline_s(experiment: Experiment, cluster_recovered_s: float) -> 
 
 def finish(run: ExperimentRun, others: Sequence[ExperimentRun]) -> None:
     """Let a fault that is still in place complete its proof. `others` are the runs that may have overlapped it."""
-    if run.times.proven == NEVER or run.times.rollback_started < NEVER or run.monitor.trigger is not None:
+    is_in_place = run.times.proven < NEVER and run.times.rollback_started == NEVER
+    if run.fault.finish is None or not is_in_place or run.monitor.trigger is not None:
         return
     injections = [other.times.injected for other in others if other.fault.id != run.fault.id]
     next_fault = min((at for at in injections if at > run.times.injected), default=NEVER)

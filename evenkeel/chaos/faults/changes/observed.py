@@ -32,6 +32,7 @@ class ObservedChange(Fault):
 
     def __init__(self) -> None:
         self.id = "observe"
+        self.finish = self._finish
         self.observers = (Steps(self._steps), Until(self._is_over))
         self._follower: Follower | None = None
         self._specs: dict[Application, Any] = {}
@@ -56,7 +57,7 @@ class ObservedChange(Fault):
         """Let the block begin. The change comes later, so `finish` asks for its proof."""
         return True
 
-    def finish(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
+    def _finish(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
         """Wait for the change to show, which an operator may delay, and then for its end."""
         since = time.monotonic()
         unfinished = ""
