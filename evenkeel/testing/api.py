@@ -67,7 +67,8 @@ class Chaos:
         Blocks nest. Their blast radii are combined, and the outer one waits for the health of what both have hit.
 
         Args:
-            name: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
+            name: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file, relative to the
+                test's file. Its hypothesis and method run before the block, and its hypothesis and rollbacks after it.
             app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
             target: One of the fault's targets, which are its variants.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
@@ -75,7 +76,7 @@ class Chaos:
         """
         __tracebackhide__ = True
         settings = self._settings_with(app=app, edges=edges)
-        return self._block(*runner.find_experiment(name, target), settings, start=start)
+        return self._block(*runner.find_experiment(self._located(name), target), settings, start=start)
 
     def _block(
         self, experiment: Definition, fault: Fault, settings: Settings, *, start: bool = True
@@ -110,7 +111,7 @@ class Chaos:
         support all fail the test. Omitted arguments come from pytest's options, and then from the policy.
 
         Args:
-            fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
+            fault: A name or id from `evenkeel explain faults`, or a Chaos Toolkit file, relative to the test's file.
             app: The application, as [KIND/]NAMESPACE/NAME. Only that of `--app` gets the run's URL and traffic.
             target: One of the fault's targets. A zone outage hits the zone with most of the application's pods.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
@@ -138,12 +139,15 @@ class Chaos:
             "max_outage_s": max_outage_s,
         }
         settings = self._settings_with(must_survive=True, **arguments)
-        result = self._run(fault, target, settings)
+        result = self._run(self._located(fault), target, settings)
         if result.verdict != Verdict.PASS:
             headline = f"{settings.app} {_HEADLINES[result.verdict]} {result.name}"
             pytest.fail(f"{headline}\n{result_text(result)}", pytrace=False)
         self._request.node.add_report_section("call", "evenkeel", result_text(result))
         return Outcome(result)
+
+    def _located(self, fault: str) -> str:
+        return str(self._request.path.parent / fault) if runner.names_file(fault) else fault
 
     def _settings_with(self, **arguments: Any) -> Settings:
         """Return the run's settings with those arguments of a test that are not None."""

@@ -46,7 +46,7 @@ def _with_short_waits(folder: Path) -> dict[str, str]:
     texts = {}
     for path in folder.rglob("*.yaml"):
         document = yaml.load(path.read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
-        document["method"][0]["provider"]["arguments"] |= SHORT_WAITS
+        (experiment.extension(document) or document["method"][0]["provider"])["arguments"] |= SHORT_WAITS
         texts[path.name] = json.dumps(document)  # which is YAML
     return texts
 

@@ -179,6 +179,8 @@ class FakeApi:
             case "GET" if path == "/api/v1/pods":
                 node_name = query.get("fieldSelector", ["spec.nodeName="])[0].partition("=")[2]
                 return 200, {"items": [p for p in self.list_objects(PODS) if node_name in ("", p["spec"]["nodeName"])]}
+            case "GET" if path == "/api/v1/nodes" and "fieldSelector" in query:
+                return 200, {"items": [self.objects[f"{path}/{query['fieldSelector'][0].partition('=')[2]}"]]}
             case "GET" if collection:
                 return 200, {"metadata": {}, "items": self.list_objects(path)}
             case "GET":

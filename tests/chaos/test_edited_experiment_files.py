@@ -25,6 +25,14 @@ def test_a_copy_with_other_arguments_runs_the_built_in_fault(tmp_path: Path) -> 
     assert (fault.id, definition.target) == ("F-01", "delete")
 
 
+def test_a_copy_with_another_action_is_refused(tmp_path: Path) -> None:
+    shipped = experiment.FOLDER / "toolkit" / "terminate-pods.yaml"
+    assert custom.read(shipped)[1].id == "F-60"
+    (tmp_path / "mine.yaml").write_text(shipped.read_text().replace("name_pattern:", "all: true, name_pattern:"))
+    with pytest.raises(custom.NotAnExperimentError, match="has its own method"):
+        custom.read(tmp_path / "mine.yaml")
+
+
 @pytest.mark.parametrize(
     ("old", "new", "section"),
     [('"${app_replicas}"', "9999", "steady-state-hypothesis"), ("method:", ROLLBACKS, "rollbacks")],

@@ -11,10 +11,11 @@ from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.fault_checks import Ending, by_type
 from evenkeel.chaos.faults.files import custom
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.kube.rest import Rest
-from tests.chaos.fake_api import PODS, WEB, FakeApi, pod
+from tests.chaos.fake_api import PODS, FakeApi, pod
 from tests.chaos.own_files import Step, http, probe, python, shell, terminate, write
 
 pytestmark = pytest.mark.integration
@@ -32,8 +33,7 @@ def prepared(
 
 
 @pytest.fixture
-def proven(api: FakeApi, settings: Settings, state: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Proven:
-    monkeypatch.setattr(custom, "PROOF_TIMEOUT_S", 0.1)
+def proven(api: FakeApi, settings: Settings, state: Path, tmp_path: Path) -> Proven:
     state.mkdir(mode=0o700, exist_ok=True)
     api.replaces_pods = False
 
@@ -43,7 +43,10 @@ def proven(api: FakeApi, settings: Settings, state: Path, tmp_path: Path, monkey
         context, fault, victim = prepared(settings, tmp_path, *method, **sections)
         before = fault.evidence(context, victim)
         fault.inject(context, victim)
-        return fault.verify(victim, before, fault.evidence(context, victim))
+        after = fault.evidence(context, victim)
+        [ending] = by_type(fault.checks, Ending)
+        ending.run(context, victim)
+        return fault.verify(victim, before, after)
 
     return inject
 
@@ -64,7 +67,6 @@ def test_a_restart_proves_a_program_but_a_new_pod_or_the_end_of_a_job_does_not(a
 
 
 def test_scaling_is_proven_by_the_workloads_pods(api: FakeApi, proven: Proven) -> None:
-    api.objects[f"{WEB}/scale"] = {}
     scale = python("chaosk8s.deployment.actions.scale_deployment", ns="reference", name="web", replicas=3)
     assert not proven(scale)
     assert proven(scale, lambda: api.objects.pop(f"{PODS}/web-3"))
@@ -97,5 +99,5 @@ def test_a_node_that_somebody_else_cordons_stays_cordoned(api: FakeApi, settings
     assert rollback is not None
     for node in ("worker-1", "worker-3"):
         api.objects[f"/api/v1/nodes/{node}"]["spec"]["unschedulable"] = True
-    custom.restore(context.cluster, **rollback.args)
+    custom.roll_back_file(context.cluster, **rollback.args)
     assert api.cordoned() == ["worker-3"]

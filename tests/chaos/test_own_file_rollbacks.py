@@ -16,7 +16,8 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.run import run
 from evenkeel.chaos.faults import experiment
-from evenkeel.chaos.faults.files import execution as custom_execution
+from evenkeel.chaos.faults.files import execution
+from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.journal import WATCHDOG_ROLE, Journal
 from evenkeel.chaos.safety.process import Process
 from evenkeel.chaos.safety.rollback import RollbackError
@@ -84,17 +85,19 @@ def test_only_a_failed_rollback_is_repeated_and_it_fails_the_experiment(
     assert [len(Path(name).read_text()) for name in ("first", "second")] == [1 + failures, 1]
 
 
-def execute(settings: Settings, directory: Path, sections: Step) -> list[str]:
+def execute(settings: Settings, directory: Path, sections: Step) -> Check:
     document = {"title": "own", "description": "own", "method": [], **sections}
     source = Path(write(directory, **sections))
-    return custom_execution.run(document, source, settings.open_cluster(), directory / "pending")
+    execution.start(document, source, settings.open_cluster(), directory / "pending")
+    return execution.finish(directory / "pending")
 
 
 def test_a_rollback_that_keeps_failing_stays_pending_and_shows_no_secret(settings: Settings, tmp_path: Path) -> None:
     sections = {"rollbacks": [python("os.rmdir", path="${word}")], "secrets": {"db": {"word": "open-sesame"}}}
-    [failure] = execute(settings, tmp_path, sections)
+    failure = execute(settings, tmp_path, sections)
+    assert failure.verdict == "fail"
     with pytest.raises(RollbackError, match="FileNotFoundError") as raised:
-        custom_execution.finish_rollbacks(settings.open_cluster(), tmp_path / "pending")
+        execution.finish_rollbacks(settings.open_cluster(), tmp_path / "pending")
     assert "open-sesame" not in f"{failure} {raised.value} {(tmp_path / 'pending').read_text()}"
 
 
@@ -110,7 +113,7 @@ def test_a_rollback_that_keeps_failing_stays_pending_and_shows_no_secret(setting
 def test_what_chaos_toolkit_overlooks_is_a_failure(
     settings: Settings, tmp_path: Path, sections: Step, fails: bool
 ) -> None:
-    assert bool(execute(settings, tmp_path, sections)) == fails
+    assert execute(settings, tmp_path, sections).verdict == ("fail" if fails else "pass")
 
 
 def test_a_missing_function_of_a_rollback_is_found_before_the_method(settings: Settings, tmp_path: Path) -> None:
@@ -134,7 +137,7 @@ def test_the_programs_of_the_method_are_ended_and_those_of_a_rollback_stay(setti
     sections = {name: [shell(f"sleep 60 >/dev/null 2>&1 & echo $! > {tmp_path / name}")] for name in names}
     execute(settings, tmp_path, sections)
     ended, kept = (Process.from_pid(int((tmp_path / name).read_text())) for name in names)
-    custom_execution.finish_rollbacks(settings.open_cluster(), tmp_path / "pending")
+    execution.finish_rollbacks(settings.open_cluster(), tmp_path / "pending")
     assert any(not ended.alive for _ in attempts(5, 0.01))
     assert kept.alive
     os.kill(kept.pid, signal.SIGKILL)

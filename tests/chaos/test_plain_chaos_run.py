@@ -16,8 +16,8 @@ import yaml
 from chaoslib.experiment import ensure_experiment_is_valid
 
 from evenkeel.chaos.faults import catalogue, experiment
+from evenkeel.chaos.faults.toolkit.shipped import format_selector
 from evenkeel.chaos.safety.journal import Journal
-from evenkeel.chaos.toolkit import hypothesis
 from evenkeel.kube.objects.pod import LabelSelector, Requirement
 from tests.chaos.fake_api import PODS, RUN_LEASE, TEMPLATE, WRITES, FakeApi, pod
 
@@ -32,7 +32,7 @@ CHAOS = Path(sys.executable).with_name("chaos")
 def test_every_experiment_file_is_short_and_valid_and_has_a_known_target(path: Path) -> None:
     before, _, rest = path.read_text().partition("steady-state-hypothesis:\n")
     probes, method, after = rest.partition("method:\n")
-    assert probes.count("module: chaosk8s.") == 2
+    assert (probes + after).count("module: chaosk8s.") == 2
     assert len((before + method + after).splitlines()) <= 20
     ensure_experiment_is_valid(yaml.safe_load(path.read_text()))
     parsed = experiment.read(path)
@@ -126,6 +126,16 @@ def test_chaos_toolkit_journal_contains_the_result(chaos_run: type, api: FakeApi
     assert f"DELETE {PODS}/web-0" in api.changed
 
 
+def test_an_action_of_chaostoolkit_kubernetes_is_guarded_too(chaos_run: type, api: FakeApi, tmp_path: Path) -> None:
+    assert (chaos_run("terminate-pods", allowed=False).end()[0], api.changed) == (4, [])
+    api.disruptions_allowed = 0
+    code, output = chaos_run("terminate-pods").end()
+    result = json.loads((tmp_path / "journal.json").read_text())["evenkeel"]
+    assert (code, result["fault"], result["verdict"]) == (1, "F-60", "unknown"), output
+    assert "PodDisruptionBudget reference/web" in result["reason"]
+    assert not [change for change in api.changed if PODS in change]
+
+
 def probe_results(folder: Path, moment: str) -> dict[str, bool]:
     """Return whether each probe of the hypothesis was within its tolerance, "before" or "after" the method."""
     probes = json.loads((folder / "journal.json").read_text())["steady_states"][moment]["probes"]
@@ -197,7 +207,7 @@ def test_the_pod_probe_gets_every_part_of_a_label_selector() -> None:
         Requirement(key="debug", operator="DoesNotExist"),
     ]
     selector = LabelSelector(match_labels={"app": "web"}, match_expressions=expressions)
-    assert hypothesis.format_selector(selector) == "app=web,tier in (a,b),track notin (canary),team,!debug"
+    assert format_selector(selector) == "app=web,tier in (a,b),track notin (canary),team,!debug"
 
 
 def test_missed_limit_is_a_deviation_and_exit_code_1(chaos_run: type, api: FakeApi, tmp_path: Path) -> None:

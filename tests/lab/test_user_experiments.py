@@ -1,4 +1,4 @@
-"""User experiments with chaostoolkit-kubernetes actions run unchanged and are rolled back."""
+"""Actions of chaostoolkit-kubernetes, in shipped experiments and in users' files, are measured and rolled back."""
 
 from __future__ import annotations
 
@@ -11,15 +11,24 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment import runner
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
+from tests.chaos.own_files import python, terminate, write
 from tests.lab.waiting import wait
 
 pytestmark = pytest.mark.lab
 
-EXAMPLES = Path(__file__).resolve().parents[2] / "examples" / "chaos-toolkit"
+OWN_METHODS = {
+    "own-termination": terminate(label_selector="app=web", ns="reference", rand=True),
+    "own-scaling": python("chaosk8s.deployment.actions.scale_deployment", name="web", replicas=2, ns="reference"),
+    "own-cordon": python("chaosk8s.node.actions.cordon_node", name="worker-3"),
+}
+SHIPPED = [
+    pytest.param(name, marks=pytest.mark.nightly(part="experiments"))
+    for name in ("terminate-pods", "drain-node", "scale-down")
+]
 
 
-@pytest.mark.parametrize("name", ["terminate-a-pod", "scale-down", "cordon-a-node"])
-def test_user_experiment_is_measured_verified_and_rolled_back(
+@pytest.mark.parametrize("name", [*OWN_METHODS, *SHIPPED])
+def test_the_action_is_measured_verified_and_rolled_back(
     lab: Lab, slow_host_policy: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str
 ) -> None:
     monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path / "state"))
@@ -29,11 +38,13 @@ def test_user_experiment_is_measured_verified_and_rolled_back(
         lab, allow_disruption=True, policy=str(slow_host_policy), run_directory=str(tmp_path / "run")
     )
     try:
-        result = runner.run(str(EXAMPLES / f"{name}.yaml"), settings)
+        result = runner.run(write(tmp_path, method=[OWN_METHODS[name]]) if name in OWN_METHODS else name, settings)
     finally:
         runner.clean_up(settings)
     assert result.verdict == "pass", result.reason
     assert result.proof.proven
+    assert [check.verdict for check in result.checks if check.name == "chaos-toolkit"] == ["pass"]
+    assert not [node.name for node in context.nodes() if node.spec.unschedulable]
     assert {"app", "api-write"} <= {target.name for target in result.targets if target.requests}
     assert context.health_problems() == []
     assert context.deployment().spec.replicas == 4

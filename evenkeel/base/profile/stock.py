@@ -45,5 +45,6 @@ RECOVERY_LIMITS_S: Mapping[str, Mapping[str, float]] = {
     "F-31": _LEADER_LIMITS | _CONTROL_PLANE_LIMITS,
     "F-33": _CONTROL_PLANE_LIMITS,
     "F-45": _CONTROL_PLANE_LIMITS,
+    "F-60": _POD_LIMITS,
 }
 """The time limits in seconds, by fault id and recovery step."""

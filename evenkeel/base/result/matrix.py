@@ -131,7 +131,8 @@ class Scenario(StrEnum):
 LEADER_FAULTS = {Scenario.POD: "F-27", Scenario.NODE: "F-46"}
 """The id of the fault that applies each scenario to the leader of a system, which is the worst case."""
 RELATED_FAULTS = {
-    Scenario.POD: ("F-02", LEADER_FAULTS[Scenario.POD]),
+    Scenario.POD: ("F-02", LEADER_FAULTS[Scenario.POD], "F-60", "F-62"),
+    Scenario.DRAIN: ("F-61",),
     Scenario.NODE: ("F-05", LEADER_FAULTS[Scenario.NODE]),
 }
 """Further faults that are a case of each scenario. Harm from them counts for its cells, also for those of callers."""

@@ -44,6 +44,8 @@ class ExperimentContext(msgspec.Struct):
     labelled_system: LabelledSystem | None = None  # kept from preflight on: it can't be found while it has no leader
     other_faults: OtherFaults | None = None
     awaited_applications: list[Application] = []  # those of inner blocks, which must become healthy too
+    checkpoint: Callable[[], None] = lambda: None
+    """A function that raises an exception if the fault must not go on. A fault calls it while it waits."""
 
     @property
     def app_namespace(self) -> str:
@@ -59,8 +61,16 @@ class ExperimentContext(msgspec.Struct):
 
     def with_guard(self, check: Callable[[], None], around: ChangeContext) -> ExperimentContext:
         """Return a copy that calls `check` before each change, and makes the change within `around`."""
+
+        def checkpoint() -> None:
+            with around():
+                check()
+
         return msgspec.structs.replace(
-            self, cluster=guarded(self.cluster, check, around), rest=GuardedRest(self.rest, check, around)
+            self,
+            checkpoint=checkpoint,
+            cluster=guarded(self.cluster, check, around),
+            rest=GuardedRest(self.rest, check, around),
         )
 
     @property

@@ -21,6 +21,7 @@ from evenkeel.chaos.context.experiment_context import OtherFaults
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import injection, preparation, recovery, stop_conditions
+from evenkeel.chaos.faults.fault_checks import Ending, by_type
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
@@ -72,6 +73,7 @@ class Block:
         self._inner_runs: list[ExperimentRun] = []  # finished ones whose health was left to this block
         self._aborted = False  # nothing is left to do but the rollback
         self._stopped = False
+        self._endings = by_type(run.fault.checks, Ending)  # those that have not been taken yet
 
     @contextmanager
     def opened(self) -> Iterator[None]:
@@ -119,6 +121,13 @@ class Block:
             injection.inject(self.run)
             self._verify()
 
+    def run_to_end(self) -> None:
+        """Take the started fault's `Ending` now, as a part of its injection, instead of at the end of the block."""
+        with self._step():
+            while self._endings:
+                recovery.take_ending(self.run, self._endings.pop())
+                self.run.times.injection_finished = self.run.clock.now()
+
     def wait_for_recovery(self) -> None:
         """Wait until everything has recovered that can while the fault lasts. `run.recovered` says whether it did."""
         with self._step():
@@ -131,6 +140,7 @@ class Block:
             if self._stopped:
                 return
             self._stopped = True
+            self._end_fault()
             self._watching.close()
             if run.monitor.trigger is not None:
                 run.cut_short = True
@@ -246,6 +256,15 @@ class Block:
             step()
         except Exception as error:
             self._record(error)
+
+    def _end_fault(self) -> None:
+        """Begin the rollback with the fault's own last step, while the stop conditions are still watched."""
+        run = self.run
+        with suppress(Stopped):
+            while self._endings and run.times.injection_finished < NEVER:
+                run.monitor.check()
+                run.times.rollback_started = min(run.times.rollback_started, run.clock.now())
+                recovery.take_ending(run, self._endings.pop())
 
     def _roll_back(self) -> None:
         blocks = self._stack.blocks

@@ -115,6 +115,8 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
     with block.opened():
         block.prepare()
         block.start()
+        if not catalogue.is_built_in(fault):
+            block.run_to_end()  # a user's file says itself how long its fault lasts
         block.wait_for_recovery()
     conclusion = block.conclusion()
     built_in = catalogue.is_built_in(fault)  # the actions of a user's own file may not be repeatable

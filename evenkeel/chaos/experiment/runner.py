@@ -51,6 +51,11 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     not_applicable: str = ""  # why this cluster cannot have the fault at all
 
 
+def names_file(name: str) -> bool:
+    """Return whether `name` is the path of a Chaos Toolkit file, and not the name or id of a fault."""
+    return Path(name).suffix in (".yaml", ".yml", ".json")
+
+
 def find_experiment(name: str, target: str = "") -> tuple[Experiment, Fault]:
     """Return the experiment and its fault for a name, a fault id or the path of a Chaos Toolkit file.
 
@@ -60,7 +65,7 @@ def find_experiment(name: str, target: str = "") -> tuple[Experiment, Fault]:
         UsageError: The experiment or the target is unknown, or the file is invalid.
     """
     try:
-        if Path(name).suffix in (".yaml", ".yml", ".json"):
+        if names_file(name):
             chosen, fault = custom.read(Path(name))
         else:
             chosen = experiment.find(name)

@@ -4,6 +4,9 @@ The files in experiments/ are Chaos Toolkit experiments. Each has a steady-state
 chaostoolkit-kubernetes, and one action that calls `evenkeel.chaos.toolkit`. The action's arguments are the fields of
 `Experiment`; omitted fields have their defaults. Only `chaos run` evaluates the hypothesis: `evenkeel prove` reads
 the action alone, and relies on its own health checks before and after the fault.
+
+The files in experiments/toolkit/ have an action of chaostoolkit-kubernetes instead, and those fields in an extension.
+Chaos Toolkit's runner always executes them, with their hypothesis.
 """
 
 from __future__ import annotations
@@ -13,7 +16,7 @@ from collections.abc import Mapping
 from functools import cache
 from pathlib import Path
 from string import Template
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 import yaml
@@ -34,7 +37,7 @@ controls:  # Checks permission, points the probes at the cluster under test, and
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
 steady-state-hypothesis:
-  title: The application runs all of its replicas, and every node is Ready
+  title: $hypothesis
   probes:
     - type: probe
       name: application-replicas-are-running
@@ -44,6 +47,8 @@ steady-state-hypothesis:
         module: chaosk8s.pod.probes
         func: count_min_pods
         arguments: {ns: "$${app_namespace}", label_selector: "$${app_selector}", min_count: "$${app_replicas}"}
+$rest""")
+_CALL_OF_EVENKEEL = Template("""\
     - type: probe
       name: $node_probe
       tolerance: true
@@ -60,6 +65,27 @@ method:
       func: run_fault
       arguments: $arguments
 """)
+_ACTION = Template("""\
+method:  # Evenkeel chooses the victim, checks its blast radius, records the rollback, and then sets these variables.
+  - type: action
+    name: $name
+    provider:
+      type: python
+      module: $module
+      func: $function
+      arguments: $action_arguments
+extensions:
+  - name: evenkeel
+    arguments: $arguments
+""")
+
+
+class Action(NamedTuple):
+    """A call of a function of chaostoolkit-kubernetes. Its arguments may have variables."""
+
+    module: str
+    function: str
+    arguments: Mapping[str, object]
 
 
 class UnknownExperimentError(Exception):
@@ -88,17 +114,30 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     preflight_timeout_s: float = 30.0  # the wait for a healthy cluster
 
 
-def to_yaml(experiment: Experiment, description: str) -> str:
+def to_yaml(experiment: Experiment, description: str, action: Action | None = None) -> str:
     """Return the YAML text of an experiment file. Arguments that have their default value are omitted."""
     arguments = msgspec.to_builtins(experiment)
+    title = arguments.pop("title")
+    values = {"name": arguments.pop("name"), "arguments": _one_line(arguments)}
+    if action is None:
+        hypothesis = "The application runs all of its replicas, and every node is Ready"
+        rest = _CALL_OF_EVENKEEL.substitute(values, node_probe=NODE_PROBE)
+    else:
+        hypothesis = "The application runs the replicas that are expected during the fault"
+        rest = _ACTION.substitute(
+            values, module=action.module, function=action.function, action_arguments=_one_line(action.arguments)
+        )
     return _TEMPLATE.substitute(
-        node_probe=NODE_PROBE,
-        title=arguments.pop("title"),
-        name=arguments.pop("name"),
+        title=title,
         fault=experiment.fault,
         description=textwrap.fill(description, 116, initial_indent="  ", subsequent_indent="  "),
-        arguments=yaml.safe_dump(arguments, default_flow_style=True, sort_keys=False, width=200).strip(),
+        hypothesis=hypothesis,
+        rest=rest,
     )
+
+
+def _one_line(arguments: Mapping[str, object]) -> str:
+    return yaml.safe_dump(arguments, default_flow_style=True, sort_keys=False, width=200).strip()
 
 
 def read(path: Path) -> Experiment:
@@ -113,32 +152,26 @@ def read(path: Path) -> Experiment:
 
 
 def calls_builtin_fault(document: Mapping[str, Any]) -> bool:
-    """Return whether the method of a Chaos Toolkit experiment calls one of Evenkeel's built-in faults."""
+    """Return whether a Chaos Toolkit experiment is that of one of Evenkeel's built-in faults."""
     providers = [activity.get("provider") or {} for activity in document["method"]]
-    return any(provider.get("module") == TOOLKIT for provider in providers)
+    return extension(document) is not None or any(provider.get("module") == TOOLKIT for provider in providers)
 
 
-def user_sections(document: Mapping[str, Any]) -> list[str]:
-    """Return the sections in which a file for a built-in fault goes beyond a generated one.
-
-    Only Chaos Toolkit's own `chaos run` evaluates these sections. One that is missing or empty does not count.
-    """
-    generated = yaml.safe_load(to_yaml(Experiment(name="any", title="any", fault="any", target="any"), "any"))
-    sections = ("steady-state-hypothesis", "rollbacks", "controls", "configuration", "secrets")
-    return [name for name in sections if document.get(name) and document[name] != generated.get(name)]
+def extension(document: Mapping[str, Any]) -> dict[str, Any] | None:
+    """Return the extension that names the built-in fault of a file whose method does not."""
+    return next((each for each in document.get("extensions") or () if each["name"] == "evenkeel"), None)
 
 
 def from_document(document: Mapping[str, Any], path: Path) -> Experiment:
-    """Convert a Chaos Toolkit experiment, loaded from `path`, whose only action calls `run_fault`.
+    """Convert a Chaos Toolkit experiment, loaded from `path`, that has one action and names a built-in fault.
 
     Raises:
         ValueError: The document does not have exactly one action with valid arguments.
     """
     try:
         [action] = document["method"]
-        return msgspec.convert(
-            {"name": path.stem, "title": document["title"], **action["provider"]["arguments"]}, Experiment
-        )
+        arguments = (extension(document) or action["provider"])["arguments"]
+        return msgspec.convert({"name": path.stem, "title": document["title"], **arguments}, Experiment)
     except (KeyError, TypeError, ValueError) as error:  # msgspec's errors are ValueErrors
         raise ValueError(f"{path}: not a valid experiment with one fault: {error}") from error
 

@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 import inspect
+from collections.abc import Mapping
 from pathlib import Path
+from typing import Any
 
-from evenkeel.chaos.faults.experiment import Experiment, to_yaml
+import yaml
+
+from evenkeel.chaos.faults.experiment import Experiment, extension, to_yaml
 from evenkeel.chaos.faults.fault import Fault
 
 
@@ -31,7 +35,21 @@ def render(fault: Fault) -> str:
         healthy_within_s=fault.timing.healthy_within_s,
         settle_s=fault.timing.settle_s,
     )
-    return to_yaml(experiment, description(fault))
+    return to_yaml(experiment, description(fault), fault.toolkit_action)
+
+
+def document(fault: Fault) -> dict[str, Any]:
+    """Return the content of the fault's file."""
+    return dict(yaml.safe_load(render(fault)))
+
+
+def user_sections(copy: Mapping[str, Any], fault: Fault) -> list[str]:
+    """Return the sections in which a copy of the fault's file goes beyond it. A missing or empty one does not count."""
+    generated = document(fault)
+    sections = ["steady-state-hypothesis", "rollbacks", "controls", "configuration", "secrets", "runtime"]
+    if extension(copy) is not None:
+        sections.append("method")
+    return [name for name in sections if copy.get(name) and copy[name] != generated.get(name)]
 
 
 def _docstring(fault: Fault) -> str:

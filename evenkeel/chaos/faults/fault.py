@@ -13,7 +13,7 @@ from typing import Any, ClassVar
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.faults.experiment import Action, Experiment
 from evenkeel.chaos.faults.fault_checks import FaultCheck
 from evenkeel.chaos.faults.observers import FaultObserver
 from evenkeel.chaos.faults.requirements import Requirements
@@ -56,6 +56,7 @@ class Fault(ABC):
     timing: Timing = Timing()
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()
+    toolkit_action: Action | None = None  # the method of the fault's file, if that is not a call of Evenkeel
 
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -29,6 +29,16 @@ class During:
 
 
 @dataclass(frozen=True)
+class Ending:
+    """The fault's own last step, before its recorded rollback, and the check that results from it.
+
+    Every block takes this step, unless an error, a signal or a stop condition ends it early.
+    """
+
+    run: Callable[[ExperimentContext, Victim], Check]
+
+
+@dataclass(frozen=True)
 class AfterRollback:
     """A check of the cluster and the probe results after the rollback. A `ClusterError` makes it unknown."""
 
@@ -65,7 +75,7 @@ class AuditDetects:
     stage: Stage
 
 
-FaultCheck = During | AfterRollback | SingleLeader | NoOtherRestarts | AuditDetects
+FaultCheck = During | Ending | AfterRollback | SingleLeader | NoOtherRestarts | AuditDetects
 CheckT = TypeVar("CheckT", bound=FaultCheck)
 
 

@@ -19,9 +19,8 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.chaos.context.settings import Settings, from_environment
 from evenkeel.chaos.experiment.run import run
 from evenkeel.chaos.experiment.runner import DISRUPTION_NOT_ALLOWED
-from evenkeel.chaos.faults import experiment
-from evenkeel.chaos.faults.catalogue import fault as find
-from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.faults import catalogue, experiment_file
+from evenkeel.chaos.faults.experiment import TOOLKIT, Experiment, extension, find
 from evenkeel.chaos.result import FAIL, PASS
 from evenkeel.chaos.toolkit import hypothesis
 from evenkeel.kube import clusters
@@ -32,13 +31,14 @@ _settings: Settings | None = None  # read once: while the hypothesis is evaluate
 _hypothesis_scope = ExitStack()
 
 
-def configure_control() -> None:
+def configure_control(experiment: dict[str, Any]) -> None:
     """Raise `SystemExit` with code 4 unless disruption is allowed. Chaos Toolkit calls this hook first."""
     global _settings
     try:
+        _guard_method(experiment)
         _settings = from_environment()
         refusal = "" if _settings.allow_disruption else DISRUPTION_NOT_ALLOWED
-    except ValueError as error:
+    except (ValueError, KeyError) as error:
         refusal = str(error)
     if refusal or _settings is None:
         sys.stderr.write(f"evenkeel: {refusal}\n")
@@ -47,6 +47,19 @@ def configure_control() -> None:
         cluster = _settings.open_cluster()
         if _settings.cluster == clusters.BY_KUBECONFIG:
             _settings = msgspec.structs.replace(_settings, kubeconfig=str(cluster.kubeconfig))
+
+
+def _guard_method(document: dict[str, Any]) -> None:
+    """Replace a shipped action of chaostoolkit-kubernetes with its fault, which runs that action under the guard."""
+    if (own := extension(document)) is None:
+        return
+    if sections := experiment_file.user_sections(document, catalogue.fault(own["arguments"]["fault"])):
+        raise ValueError(
+            f"nothing was changed: this copy of a shipped experiment has its own {' and '.join(sections)}; "
+            "remove its controls and extensions, fill in its variables, and run it with `evenkeel prove --fault FILE`"
+        )
+    for action in document["method"]:
+        action["provider"] = {"type": "python", "module": TOOLKIT, "func": "run_fault", "arguments": own["arguments"]}
 
 
 def before_hypothesis_control(context: dict[str, Any], configuration: dict[str, Any]) -> None:
@@ -76,9 +89,9 @@ def run_fault(fault: str, target: str, **durations: Any) -> dict[str, Any]:
 
     `durations` are further fields of `Experiment`, in seconds.
     """
-    shipped = experiment.find(fault)
+    shipped = find(fault)
     fields = {"name": shipped.name, "title": shipped.title, "fault": fault, "target": target, **durations}
-    result = run(msgspec.convert(fields, Experiment), _settings or from_environment(), find(fault))
+    result = run(msgspec.convert(fields, Experiment), _settings or from_environment(), catalogue.fault(fault))
     return dict(msgspec.to_builtins(result))
 
 

@@ -13,16 +13,10 @@ from typing import Any
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.experiment import NODE_PROBE
+from evenkeel.chaos.faults.toolkit.shipped import format_selector
 from evenkeel.kube import official_client
 from evenkeel.kube.objects.pod import LabelSelector
 from evenkeel.kube.rest import Rest
-
-_EXPRESSIONS = {
-    "In": "{key} in ({values})",
-    "NotIn": "{key} notin ({values})",
-    "Exists": "{key}",
-    "DoesNotExist": "!{key}",
-}
 
 
 @contextmanager
@@ -49,16 +43,3 @@ def targeting(settings: Settings, hypothesis: dict[str, Any], configuration: dic
         hypothesis["probes"] = [probe for probe in hypothesis["probes"] if probe["name"] != NODE_PROBE]
     with official_client.use_cluster(cluster):
         yield
-
-
-def format_selector(selector: LabelSelector) -> str:
-    """Return a label selector in the syntax of `kubectl --selector`.
-
-    Source: Kubernetes documentation, "Labels and Selectors".
-    """
-    labels = [f"{key}={value}" for key, value in (selector.match_labels or {}).items()]
-    expressions = [
-        _EXPRESSIONS[requirement.operator].format(key=requirement.key, values=",".join(requirement.values or ()))
-        for requirement in selector.match_expressions or ()
-    ]
-    return ",".join([*labels, *expressions])

@@ -16,7 +16,6 @@ from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.safety.interrupt import Interrupted
 from evenkeel.chaos.safety.preflight import Refusal, RefusedError
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 
@@ -137,11 +136,7 @@ def inject(run: ExperimentRun) -> None:
     guard.check()
     run.monitor.check()
     run.times.injected = run.clock.now()
-    try:
-        run.fault.inject(run.context.with_guard(guard.check, run.monitor.change), run.victim)
-    except Interrupted:
-        run.monitor.check()  # Chaos Toolkit reports a stop like any other interruption
-        raise
+    run.fault.inject(run.context.with_guard(guard.check, run.monitor.change), run.victim)
     run.times.injection_finished = run.clock.now()
     guard.check()  # raises if this process was paused, so that the change is rolled back at once
     logger.info("injected %s: %s", run.fault.title, run.victim)

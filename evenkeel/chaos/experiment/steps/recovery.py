@@ -12,8 +12,10 @@ from evenkeel.chaos.clients import access
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.experiment.steps.injection import refresh_evidence
 from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.faults.fault_checks import Ending
 from evenkeel.chaos.faults.observers import has_recovered
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.result import PASS
 from evenkeel.chaos.safety.heal import heal as heal_journal
 from evenkeel.chaos.safety.journal import RUNNER_ROLE
 from evenkeel.chaos.safety.rollback import RollbackError
@@ -100,6 +102,14 @@ def _recovery_deadline_s(experiment: Experiment, cluster_recovered_s: float) -> 
     return max(experiment.watch_outage_s, cluster_recovered_s + (experiment.respond_within_s or NEVER))
 
 
+def take_ending(run: ExperimentRun, ending: Ending) -> None:
+    """Take the last step of an injected fault. Raises `GuardError` and `Stopped`."""
+    check = ending.run(run.context.with_guard(run.active_session.guard.check, run.monitor.change), run.victim)
+    run.checks.append(check)
+    if run.times.proven == NEVER and check.verdict != PASS:  # it may say why there is no proof
+        run.problems.append(check.message)
+
+
 def roll_back(run: ExperimentRun) -> None:
     """Roll the fault back, unless no victim was chosen or it is already rolled back.
 
@@ -108,7 +118,7 @@ def roll_back(run: ExperimentRun) -> None:
     """
     if run.victim is NO_VICTIM or run.times.rollback_finished < NEVER:
         return
-    run.times.rollback_started = run.clock.now()
+    run.times.rollback_started = min(run.times.rollback_started, run.clock.now())
     if run.injection.journal_entry is not None:
         progress.report("rolling back")
         journal = run.active_session.journal

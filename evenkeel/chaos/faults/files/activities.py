@@ -19,7 +19,7 @@ from typing import Any, Literal
 import msgspec
 
 from evenkeel.chaos.faults.experiment import TOOLKIT
-from evenkeel.chaos.faults.files import commands as custom_commands
+from evenkeel.chaos.faults.files import commands
 from evenkeel.chaos.faults.files.commands import ALL_NAMESPACES, CLUSTER_OPTIONS, NAMESPACE
 
 Document = Mapping[str, Any]
@@ -62,6 +62,7 @@ def activities(document: Document) -> Iterator[Activity]:
     """Yield each call of a valid file, as often as Chaos Toolkit makes it. A malformed file can raise any exception."""
     from chaoslib.configuration import load_configuration
     from chaoslib.control import get_controls
+    from chaoslib.run import should_run_during_method
 
     variables: dict[str, Any] = {}
     configuration = load_configuration(document.get("configuration", {}))
@@ -69,8 +70,12 @@ def activities(document: Document) -> Iterator[Activity]:
     for part in _mappings(document.get("secrets")):
         declared |= {part["key"]} if part.get("type") == "env" else set(part)
 
+    is_continuous = should_run_during_method(hypothesis_strategy(document))
+
     def found(section: Section, step: Document) -> Activity:
-        return msgspec.structs.replace(_activity(step, variables, declared), section=section)
+        activity = msgspec.structs.replace(_activity(step, variables, declared), section=section)
+        # Nothing bounds the effect of a known action that is called again and again.
+        return msgspec.structs.replace(activity, function="") if is_continuous and section == "hypothesis" else activity
 
     for name, value in configuration.items():
         if is_probe(value):  # it sees only the variables above it
@@ -85,6 +90,13 @@ def activities(document: Document) -> Iterator[Activity]:
     yield from (found("rollbacks", dereference(document, step)) for step in document.get("rollbacks", []))
     for control in get_controls(document):  # Chaos Toolkit calls the hooks of its module, whatever else it names
         yield found("controls", {**control, "provider": {**control["provider"], "type": "python", "func": ""}})
+
+
+def hypothesis_strategy(document: Document) -> Any:
+    """Return the `Strategy` that says when the file's hypothesis is evaluated. Raises `ValueError` if it is unknown."""
+    from chaoslib.types import Strategy
+
+    return Strategy.from_string((document.get("runtime") or {}).get("hypothesis", {}).get("strategy", "default"))
 
 
 def connection(document: Document) -> list[tuple[str, str]]:
@@ -149,7 +161,7 @@ def _activity(step: Document, variables: Document, declared: Set[str]) -> Activi
     if step.get("type") == "probe" and provider.get("method", "GET").upper() in ("GET", "HEAD"):
         return Activity(name=name, read_only=True)
     url = substitute(provider["url"], variables, {})
-    return Activity(name=name, namespaces=frozenset(custom_commands.namespaces_in_paths(url)))
+    return Activity(name=name, namespaces=frozenset(commands.namespaces_in_paths(url)))
 
 
 def _python(name: str, module: str, function_name: str, arguments: Document, declared: Set[str]) -> Activity:
@@ -197,7 +209,7 @@ def _process(name: str, path: str, arguments: Any, declared: Set[str]) -> Activi
         arguments = shlex.join(str(word) for word in arguments if word not in (None, ""))
     # The declared variables are replaced by Chaos Toolkit or are secret, and the run sets those of the cluster.
     environment = {key: os.environ[key] for key in os.environ.keys() - {*declared, *CLUSTER_OPTIONS}}
-    settings = list(custom_commands.settings(f"{path} {arguments}", environment))
+    settings = list(commands.settings(f"{path} {arguments}", environment))
     return Activity(
         name=name,
         namespaces=_plausible((value for key, value in settings if key == NAMESPACE), declared),

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -17,25 +16,19 @@ import msgspec
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs import bounded_yaml
-from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults import catalogue, experiment_file
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.experiment import Experiment, calls_builtin_fault, from_document, user_sections
+from evenkeel.chaos.faults.experiment import Experiment, calls_builtin_fault, from_document
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
-from evenkeel.chaos.faults.fault_checks import AfterRollback
-from evenkeel.chaos.faults.files import activities as custom_activities
-from evenkeel.chaos.faults.files import evidence as custom_evidence
-from evenkeel.chaos.faults.files import execution as custom_execution
+from evenkeel.chaos.faults.fault_checks import Ending
+from evenkeel.chaos.faults.files import activities, evidence, execution
 from evenkeel.chaos.faults.files.footprint import CORDON_ACTIONS, SCALE_ACTIONS, footprints, is_bounded, selected_nodes
-from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.nodes.eviction import cordon
 from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
-from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.cluster import Node
@@ -61,8 +54,8 @@ class ScaledWorkload(msgspec.Struct, frozen=True):
 
     @property
     def path(self) -> str:
-        """The API path of the workload's scale subresource."""
-        return resource_path(f"apps/v1/{self.kind}", self.namespace, self.name, "scale")
+        """The API path of the workload."""
+        return resource_path(f"apps/v1/{self.kind}", self.namespace, self.name)
 
 
 def read(path: Path) -> tuple[Experiment, Fault]:
@@ -74,7 +67,7 @@ def read(path: Path) -> tuple[Experiment, Fault]:
     """
     try:
         document = bounded_yaml.load_file(path)
-        custom_activities.validate(document)
+        activities.validate(document)
         if not calls_builtin_fault(document):
             experiment = Experiment(name=path.stem, title=str(document["title"]), fault=FAULT_ID, target="file")
             return experiment, Custom(document, path)
@@ -83,20 +76,26 @@ def read(path: Path) -> tuple[Experiment, Fault]:
     except Exception as error:  # Chaos Toolkit has no schema, and fails in any way on a malformed file
         problem = f"{error} is missing" if isinstance(error, KeyError) else redact.message(str(error))
         raise NotAnExperimentError(f"{path} is not a valid Chaos Toolkit experiment: {problem}") from error
-    if sections := user_sections(document):
-        raise NotAnExperimentError(
-            f"{path} runs a built-in fault and has its own {' and '.join(sections)}, which Evenkeel would not "
-            "evaluate; run the file with Chaos Toolkit's `chaos run`, or remove your changes"
-        )
     try:
         experiment = from_document(document, path)
-        return experiment, catalogue.fault(experiment.fault)
+        fault = catalogue.fault(experiment.fault)
     except (ValueError, KeyError) as error:
         raise NotAnExperimentError(str(error.args[0])) from error
+    if sections := experiment_file.user_sections(document, fault):
+        advice = (
+            "remove its controls and extensions and fill in its variables"
+            if fault.toolkit_action
+            else "run the file with Chaos Toolkit's `chaos run`"
+        )
+        raise NotAnExperimentError(
+            f"{path} runs a built-in fault and has its own {' and '.join(sections)}, which Evenkeel would not "
+            f"evaluate; {advice}, or remove your changes"
+        )
+    return experiment, fault
 
 
 class Custom(Fault):
-    """A user's experiment file as a fault. An instance runs once, and keeps what failed in that run."""
+    """A user's experiment file as a fault. An instance runs once."""
 
     title = "run a Chaos Toolkit experiment"
     targets = {"file": "what the file says"}
@@ -105,20 +104,19 @@ class Custom(Fault):
         self.id = FAULT_ID
         self._document = document
         self._path = path.absolute()
-        self._pending_path = state_directory() / f"{secrets.token_hex(8)}.rollbacks"
-        activities = list(custom_activities.activities(document))
-        self._changes = [activity for activity in activities if not activity.read_only]
+        self._pending_path = execution.pending_path_of(secrets.token_hex(8))
+        calls = list(activities.activities(document))
+        self._changes = [activity for activity in calls if not activity.read_only]
         self._namespaces = {namespace for activity in self._changes for namespace in activity.namespaces}
-        self._connection = custom_activities.connection(document)
-        self._connection += [setting for activity in activities for setting in activity.connection]
-        self._failures: list[str] | None = None  # None until Chaos Toolkit has finished
+        self._connection = activities.connection(document)
+        self._connection += [setting for activity in calls for setting in activity.connection]
+        self._has_started = False
         self._method = [activity for activity in self._changes if activity.section == "method"]
         self._before: Evidence = {}
-        self._after: Evidence | None = None  # set if later readings could show the effect of the rollbacks
         if document.get("rollbacks"):
             self.timing = Timing(verify_timeout_s=PROOF_TIMEOUT_S)
         self.disruption = Disruption(footprints=self._footprints, namespaces=lambda _: sorted(self._namespaces))
-        self.checks = (AfterRollback(self._check_failures),)
+        self.checks = (Ending(lambda context, _: execution.finish(self._pending_path, context.checkpoint)),)
         if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # those may hit anything
             self.control_plane_targets = tuple(self.targets)
 
@@ -138,7 +136,7 @@ class Custom(Fault):
                 )
         # A secret may name the application's namespace. Any other keeps its placeholder, which a refusal can show.
         self._namespaces = {
-            context.app_namespace if custom_activities.reveal(self._document, each) == context.app_namespace else each
+            context.app_namespace if activities.reveal(self._document, each) == context.app_namespace else each
             for each in self._namespaces
         }
         called = ", ".join(dict.fromkeys(each.function or each.name for each in self._changes))
@@ -147,68 +145,48 @@ class Custom(Fault):
     def _footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
         return footprints(context.rest, self._changes)
 
-    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback | None:
+    def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         scaled: list[ScaledWorkload] = []
         nodes: set[str] = set()
         for activity in self._changes:
             if kind := SCALE_ACTIONS.get(activity.function):
                 workload = ScaledWorkload(kind, str(activity.arguments["ns"]), str(activity.arguments.get("name")))
-                if custom_activities.variable_names([workload.namespace, workload.name]):
+                if activities.variable_names([workload.namespace, workload.name]):
                     continue
-                replicas = context.rest.get(workload.path, Deployment).spec.replicas  # a Scale has it in the same place
+                replicas = context.rest.get(workload.path, Deployment).spec.replicas  # also of a StatefulSet
                 scaled.append(msgspec.structs.replace(workload, replicas=replicas or 0))
             elif activity.function in CORDON_ACTIONS:
                 selected = selected_nodes(context.rest, activity.arguments if is_bounded(activity) else {})
                 nodes |= {node.name for node in selected if not node.spec.unschedulable}
         before = {"scaled": msgspec.to_builtins(scaled), "nodes": sorted(nodes)}
         steps = ["uncordon the nodes and scale the workloads back"] if scaled or nodes else []
-        own = [f"end the programs of {self._path.name}"] if self.irreversible_actions() else []
+        own = [f"end the programs of {self._path.name}"]
         own += [f"run the rollbacks of {self._path.name}"] if self._document.get("rollbacks") else []
-        if own:
-            text = ", then ".join([*own, *steps])
-            return rollback(roll_back_file, text, context.cluster, {"pending": str(self._pending_path), **before})
-        return rollback(restore, steps[0], context.cluster, before) if steps else None
+        text = ", then ".join([*own, *steps])
+        return rollback(roll_back_file, text, context.cluster, {"pending": str(self._pending_path), **before})
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Return the state of what the method can hit; after the file's rollbacks, as it was just before them."""
-        if self._after is not None:
-            return self._after
-        evidence = custom_evidence.read(context, self._method, self._before)
-        if self._failures is None:
-            self._before = evidence
-        return evidence
+        """Return the state of what the method can hit."""
+        state = evidence.read(context, self._method, self._before)
+        if not self._has_started:
+            self._before = state
+        return state
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether something that the method can hit is gone or has changed."""
-        return custom_evidence.shows_change(before, after)
+        return evidence.shows_change(before, after)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """Run the whole experiment with its rollbacks. Raises `Interrupted` if a signal ended it."""
-        if self._document.get("rollbacks"):
-            self._after = self._before  # no proof, unless it is read in time
-        self._failures = custom_execution.run(
-            self._document, self._path, context.cluster, self._pending_path, lambda: self._await_proof(context)
-        )
-
-    def _await_proof(self, context: ExperimentContext) -> None:
-        for _ in attempts(PROOF_TIMEOUT_S, every_s=0.2):
-            with suppress(ClusterError):  # any request can fail in a disrupted cluster
-                self._after = custom_evidence.read(context, self._method, self._before)
-                if custom_evidence.shows_change(self._before, self._after):
-                    return
-
-    def _check_failures(self, context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
-        """Check that the experiment's steady-state hypothesis held, and that its method and rollbacks succeeded."""
-        if self._failures is None:
-            return [checked("chaos-toolkit", None, "the experiment did not run to its end")]
-        return [checked("chaos-toolkit", not self._failures, "; ".join(self._failures) or "ended as completed")]
+        """Run the first hypothesis and the method. The fault's `Ending` runs the rest, and reports what has failed."""
+        self._has_started = True
+        execution.start(self._document, self._path, context.cluster, self._pending_path, context.checkpoint)
 
 
 @rollback_action("run-chaos-toolkit-rollbacks")
 def roll_back_file(cluster: Cluster, pending: str, scaled: Sequence[Mapping[str, Any]], nodes: Sequence[str]) -> None:
     """End a file's programs, run its rollbacks that have not succeeded yet, and then `restore`, even if they fail."""
     try:
-        custom_execution.finish_rollbacks(cluster, Path(pending))
+        execution.finish_rollbacks(cluster, Path(pending))
     finally:
         restore(cluster, scaled, nodes)
 

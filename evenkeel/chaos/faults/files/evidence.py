@@ -6,8 +6,8 @@ from collections.abc import Iterable
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence
-from evenkeel.chaos.faults.files import footprint as custom_footprint
 from evenkeel.chaos.faults.files.activities import Activity, is_namespace_name
+from evenkeel.chaos.faults.files.footprint import footprint, is_bounded, selected_nodes
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource_path
@@ -20,7 +20,7 @@ def read(context: ExperimentContext, method: Iterable[Activity], before: Evidenc
     """
     evidence: dict[str, str] = {}
     for activity in method:
-        if custom_footprint.is_bounded(activity):
+        if is_bounded(activity):
             evidence |= _bounded(context, activity)
         else:
             evidence |= _unbounded(context, activity, before)
@@ -37,13 +37,13 @@ def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:
     if activity.function == "uncordon_node":
         return {}
     if activity.function == "cordon_node":
-        return _cordoned(custom_footprint.selected_nodes(context.rest, arguments))
-    footprint = custom_footprint.footprint(context.rest, activity)
+        return _cordoned(selected_nodes(context.rest, arguments))
+    reach = footprint(context.rest, activity)
     if activity.function == "drain_nodes":  # its cordon proves nothing, because it skips pods with local storage
-        return _uids(pod for pod in _pods(context, context.app_namespace) if pod.spec.node_name in footprint.nodes)
-    pods = [pod for pod in _pods(context, footprint.namespace) if pod.metadata.uid in footprint.uids]
+        return _uids(pod for pod in _pods(context, context.app_namespace) if pod.spec.node_name in reach.nodes)
+    pods = [pod for pod in _pods(context, reach.namespace) if pod.metadata.uid in reach.uids]
     if activity.function == "terminate_pods":
-        return _uids(pods) if footprint.max_pods > 0 else {}
+        return _uids(pods) if reach.max_pods > 0 else {}
     names = sorted(f"{pod.name} {pod.metadata.uid[:8]}" for pod in pods)
     return {f"pods of {footprint.namespace}/{arguments['name']}": ", ".join(names) or "none"}
 

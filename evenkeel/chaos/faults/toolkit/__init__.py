@@ -1,0 +1,1 @@
+"""Faults that Chaos Toolkit's runner injects, with actions of chaostoolkit-kubernetes."""

@@ -1,0 +1,106 @@
+"""Runs the file of a built-in fault with Chaos Toolkit, for one application and one victim."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Sequence
+from contextlib import suppress
+
+import msgspec
+from msgspec.structs import replace
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
+from evenkeel.chaos.faults import experiment_file
+from evenkeel.chaos.faults.experiment import Action
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.files import execution
+from evenkeel.chaos.faults.files.custom import ScaledWorkload, roll_back_file
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.result import Check
+from evenkeel.chaos.safety.rollback import Rollback, rollback
+from evenkeel.kube.access import ClusterError
+from evenkeel.kube.objects.pod import LabelSelector
+from evenkeel.kube.rest import RestError
+
+REPLACEMENT_TIMEOUT_S = 120.0
+_EXPRESSIONS = {
+    "In": "{key} in ({values})",
+    "NotIn": "{key} notin ({values})",
+    "Exists": "{key}",
+    "DoesNotExist": "!{key}",
+}
+
+
+def tagged(victim: Victim) -> Victim:
+    """Return the victim with the tag by which the other functions find its run of Chaos Toolkit."""
+    return replace(victim, tag=secrets.token_hex(8))
+
+
+def start(
+    fault: Fault, context: ExperimentContext, victim: Victim, action: Action | None = None, **variables: object
+) -> None:
+    """Run the hypothesis and the method of the fault's file. `action` takes the place of the file's own.
+
+    Raises:
+        ClusterError: The hypothesis does not hold, or the action has failed.
+    """
+    document = experiment_file.document(fault)
+    del document["controls"]  # it is for `chaos run`, which has no guard yet
+    if action is not None:
+        document["method"][0]["provider"] |= {"module": action.module, "func": action.function}
+    workload = context.workload()
+    document["configuration"] = {
+        "app_namespace": context.app_namespace,
+        "app_selector": format_selector(workload.spec.selector or LabelSelector()),
+        "app_replicas": desired_replicas(workload),
+        **variables,
+    }
+    if _is_left_to_others(context):
+        del document["steady-state-hypothesis"]
+    source, pending = experiment_file.relative_path(fault), execution.pending_path_of(victim.tag)
+    if failures := execution.start(document, source, context.cluster, pending, context.checkpoint):
+        raise ClusterError("; ".join(failures))
+
+
+def finish(context: ExperimentContext, victim: Victim) -> Check:
+    """Evaluate the hypothesis again. Its probe does not wait, so the application first gets time to replace pods."""
+    for _ in attempts(REPLACEMENT_TIMEOUT_S, every_s=0.5):
+        context.checkpoint()
+        with suppress(RestError):  # the probe reports an error that lasts
+            ready = sum(pod.ready for pod in context.app_pods())
+            if _is_left_to_others(context) or ready >= desired_replicas(context.workload()):
+                break
+    return execution.finish(execution.pending_path_of(victim.tag), context.checkpoint)
+
+
+def _is_left_to_others(context: ExperimentContext) -> bool:
+    """Within another fault the application has no steady state. The enclosing block waits for its health."""
+    return context.is_hit_by_others(context.applications[0])
+
+
+def undo(
+    context: ExperimentContext, victim: Victim, *, scaled: Sequence[ScaledWorkload] = (), nodes: Sequence[str] = ()
+) -> Rollback:
+    """Return the rollback that ends Chaos Toolkit, restores the `scaled` workloads and uncordons `nodes`."""
+    steps = [
+        "end Chaos Toolkit",
+        *(f"scale {each.namespace}/{each.name} back to {each.replicas}" for each in scaled),
+        *(f"uncordon {node}" for node in nodes),
+    ]
+    pending = str(execution.pending_path_of(victim.tag))
+    arguments = {"pending": pending, "scaled": msgspec.to_builtins(scaled), "nodes": list(nodes)}
+    return rollback(roll_back_file, ", then ".join(steps), context.cluster, arguments)
+
+
+def format_selector(selector: LabelSelector) -> str:
+    """Return a label selector in the syntax of `kubectl --selector`.
+
+    Source: Kubernetes documentation, "Labels and Selectors".
+    """
+    labels = [f"{key}={value}" for key, value in (selector.match_labels or {}).items()]
+    expressions = [
+        _EXPRESSIONS[requirement.operator].format(key=requirement.key, values=",".join(requirement.values or ()))
+        for requirement in selector.match_expressions or ()
+    ]
+    return ",".join([*labels, *expressions])
