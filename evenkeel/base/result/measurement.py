@@ -41,8 +41,8 @@ LOAD_CHECK = "load-offered"
 """The check that passes if a workload had the load of its estimated overload during an experiment."""
 LOAD_NOT_OFFERED = "the estimate is for a higher load than this fault had; offer it with `prove --locustfile`"
 NOT_PREDICTED = "failed requests in an experiment, for a reason that the estimate did not predict"
-_MILD_VARIANTS = {("F-01", "delete"), ("F-26", "bad"), ("F-26", "rollback")}
-"""The variants that are less than their scenario: a graceful deletion, and rollouts that replace no pod."""
+_MILD_VARIANTS = {("F-01", "delete"), ("F-26", "bad"), ("F-26", "rollback"), ("F-60", "one"), ("F-62", "one")}
+"""The variants that are less than their scenario: graceful deletions, and rollouts that replace no pod."""
 
 
 class Agreement(StrEnum):

@@ -39,7 +39,7 @@ from evenkeel.kube.access import ClusterAccess, ClusterError
 RESUME, ABORT = "resume", "abort"
 ABORT_TIMEOUT_S = 3.0  # for the rollbacks to begin; Chaos Toolkit first waits for background activities
 MARKER_VARIABLE = "EVENKEEL_EXPERIMENT_ID"
-"""The environment variable that marks this process, and the programs which an experiment starts before its rollbacks."""
+"""The environment variable that marks this process, and the programs which it starts before its rollbacks."""
 
 
 class Pending(msgspec.Struct, kw_only=True):
