@@ -140,7 +140,9 @@ class Custom(Fault):
             for each in self._namespaces
         }
         called = ", ".join(dict.fromkeys(each.function or each.name for each in self._changes))
-        return Victim(kind="Experiment", name=str(self._document["title"]), reason=called or "no actions")
+        cordons = [each for each in self._changes if each.function == "cordon_node" and is_bounded(each)]
+        nodes = sorted({node.name for each in cordons for node in selected_nodes(context.rest, each.arguments)})
+        return Victim("Experiment", str(self._document["title"]), nodes=tuple(nodes), reason=called or "no actions")
 
     def _footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
         return footprints(context.rest, self._changes)
