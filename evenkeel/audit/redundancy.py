@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.expect import Expect, Subject
 from evenkeel.base.profile import Profile
 from evenkeel.kube.objects.pod import Pod
@@ -22,14 +23,14 @@ def check_ready_pods(subject: Subject, pods: Sequence[Pod], profile: Profile, ex
     names = [pod.name for pod in pods]
     expect.at_least(subject, len(pods), profile.min_replicas, "Ready pod(s)", path="pods", value=names)
     if len(pods) >= 2:
-        check_node_spread(subject, pods, profile, expect)
+        check_node_spread(subject, pods, expect)
 
 
-def check_node_spread(subject: Subject, pods: Sequence[Pod], profile: Profile, expect: Expect) -> None:
-    """Expect the pods to run on at least the policy's `min_nodes_per_service` nodes."""
+def check_node_spread(subject: Subject, pods: Sequence[Pod], expect: Expect) -> None:
+    """Expect the pods to run on at least two nodes."""
     nodes = sorted({pod.spec.node_name for pod in pods})
     message = f"has {len(pods)} Ready pod(s), all on node(s) {', '.join(nodes)}"
-    expect(subject, len(nodes) >= profile.min_nodes_per_service, message, path="pods.spec.nodeName", value=nodes)
+    expect(subject, len(nodes) >= thresholds.MIN_NODES_PER_SERVICE, message, path="pods.spec.nodeName", value=nodes)
 
 
 def check_disruption_budget(workload: Workload, expect: Expect) -> None:

@@ -18,10 +18,9 @@ from evenkeel.audit.fixtures import EntryPoints, Expect, GatewayPolicies, Profil
 )
 def test_gateways_are_redundant(entries: EntryPoints, profile: Profile, expect: Expect) -> None:
     """Every ingress controller and gateway, in any namespace, must have at least `min_replicas` Ready pods on at least
-    `min_nodes_per_service` nodes, and a PodDisruptionBudget that selects them. A DaemonSet needs no budget, because
-    drains don't evict its pods. Gateways are recognised by the images and labels of ingress-nginx, Traefik, Kong,
-    HAProxy, APISIX, Tyk, Envoy, Istio and others, by an Istio Gateway that selects them, or by the policy's
-    `access.gateways`.
+    two nodes, and a PodDisruptionBudget that selects them. A DaemonSet needs no budget, because drains don't evict its
+    pods. Gateways are recognised by the images and labels of ingress-nginx, Traefik, Kong, HAProxy, APISIX, Tyk, Envoy,
+    Istio and others, by an Istio Gateway that selects them, or by the policy's `access.gateways`.
     """
     for workload in entries.gateways():
         redundancy.check_ready_pods(workload, workload.ready_pods, profile, expect)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.access.mesh import EffectivePolicy, qualified_host
 from evenkeel.audit.fixtures import Expect, Mesh, Profile, control
 from evenkeel.kube.objects.base import with_field_paths
@@ -21,10 +22,10 @@ DEFAULT_MAX_EJECTION_PERCENT = 10  # Istio's default for maxEjectionPercent
     reason="If a subset has only one pod, all its requests fail when that pod fails.",
     remedy="Correct the subset's labels, or run two or more pods of every version that gets traffic.",
 )
-def test_subsets_have_two_ready_pods(mesh: Mesh, profile: Profile, expect: Expect) -> None:
+def test_subsets_have_two_ready_pods(mesh: Mesh, expect: Expect) -> None:
     """This control checks each subset of a DestinationRule in scope that a VirtualService routes to with a weight above
-    0, or as its only destination. At least the policy's `min_endpoints` Ready pods must be selected by the host's
-    Service and have the subset's labels. Subsets without traffic, and hosts that are not a Service, are skipped.
+    0, or as its only destination. At least two Ready pods must be selected by the host's Service and have the subset's
+    labels. Subsets without traffic, and hosts that are not a Service, are skipped.
     """
     routed_subsets = set()
     for virtual_service in mesh.snapshot.list_objects(VirtualService):
@@ -44,7 +45,7 @@ def test_subsets_have_two_ready_pods(mesh: Mesh, profile: Profile, expect: Expec
             if service is not None and (host, subset.name) in routed_subsets:
                 ready = sum(pod.ready and _in_subset(subset, pod.labels) for pod in mesh.services.pods(service))
                 unit = f"Ready pod(s) in subset {subset.name}"
-                expect.at_least(rule, ready, profile.min_endpoints, unit, path=f"{path}.labels", value=subset.labels)
+                expect.at_least(rule, ready, thresholds.MIN_ENDPOINTS, unit, path=f"{path}.labels", value=subset.labels)
 
 
 @control(
@@ -63,9 +64,9 @@ def test_outlier_detection(mesh: Mesh, expect: Expect) -> None:
     DestinationRule must set outlierDetection for the host, and again in each of its portLevelSettings, which don't
     inherit it (subsets do). It must be able to eject one of n endpoints: 100 / n is at most maxEjectionPercent (10 by
     default), and the remaining share is at least minHealthPercent. Here n counts the Ready endpoints, or the minimum
-    replicas in manifests. At the policy's `mesh.requests_per_endpoint_s`, the number of consecutive errors that ejects
-    an endpoint (5 by default) must be reached within `recovery_budget_s`. Outlier detection whose percentages keep it
-    from ever ejecting an endpoint always counts.
+    replicas in manifests. At two requests per endpoint and second, the number of consecutive errors that ejects an
+    endpoint (5 by default) must be reached within `recovery_budget_s`. Outlier detection whose percentages keep it from
+    ever ejecting an endpoint always counts.
     """
     for service in mesh.routed_services():
         policies = list(mesh.effective_policies(service))
@@ -90,7 +91,7 @@ def _ejection_delay_problem(detection: OutlierDetection, profile: Profile) -> tu
         detection.consecutive_gateway_errors or 0,
     )
     threshold = min((limit for limit in limits if limit > 0), default=0)
-    rate = profile.mesh.requests_per_endpoint_s
+    rate = thresholds.REQUESTS_PER_ENDPOINT_S
     objective_s = profile.recovery_budget_s
     problem = ""
     if not threshold:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.access.mesh import qualified_host, service_key
-from evenkeel.audit.fixtures import Expect, Mesh, Profile, Routes, control
+from evenkeel.audit.fixtures import Expect, Mesh, Routes, control
 from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.gateway_api import Route
 from evenkeel.kube.objects.istio import (
@@ -218,16 +219,16 @@ def _check_weights(
     reason="Without a timeout, callers of a service that hangs wait until they hang too. Too many retries overload it.",
     remedy="Set timeout, and retries with few attempts and a perTryTimeout below it, on every HTTP route.",
 )
-def test_timeouts_and_retries(mesh: Mesh, routes: Routes, profile: Profile, expect: Expect) -> None:
+def test_timeouts_and_retries(mesh: Mesh, routes: Routes, expect: Expect) -> None:
     """Each HTTP route of a VirtualService with destinations (no redirect, direct response or delegate) has a timeout
-    greater than 0 (absent or 0s means none), at most the policy's `mesh.max_retry_attempts` attempts (Istio's default
-    is 2), and a perTryTimeout not longer than the timeout. Each rule of an HTTPRoute or GRPCRoute on a Service has a
-    request timeout, or one for backend requests. ACC-09 checks Gateway API routes through a gateway.
+    greater than 0 (absent or 0s means none), at most three attempts (Istio's default is 2), and a perTryTimeout not
+    longer than the timeout. Each rule of an HTTPRoute or GRPCRoute on a Service has a request timeout, or one for
+    backend requests. ACC-09 checks Gateway API routes through a gateway.
     """
     for virtual_service in mesh.list_objects(VirtualService):
         for path, http in with_field_paths("spec.http", virtual_service.typed_spec.http):
             if http.route and http.redirect is None and http.direct_response is None:
-                _check_timeout_and_retries(virtual_service, path, http, profile, expect)
+                _check_timeout_and_retries(virtual_service, path, http, expect)
     for route in routes.gateway_api_routes():
         if is_mesh_route(route) and route.kind in ("HTTPRoute", "GRPCRoute"):
             for path, rule in with_field_paths("spec.rules", route.spec.rules):
@@ -236,9 +237,7 @@ def test_timeouts_and_retries(mesh: Mesh, routes: Routes, profile: Profile, expe
                 expect(route, has_timeout, "a route has no timeout", path=f"{path}.timeouts", value=timeouts)
 
 
-def _check_timeout_and_retries(
-    virtual_service: VirtualService, path: str, http: HTTPRoute, profile: Profile, expect: Expect
-) -> None:
+def _check_timeout_and_retries(virtual_service: VirtualService, path: str, http: HTTPRoute, expect: Expect) -> None:
     timeout = duration_s(http.timeout) if http.timeout else 0.0
     if timeout is None:
         expect.uncertain(virtual_service, f"{path}.timeout {http.timeout!r} is not a duration")
@@ -246,7 +245,7 @@ def _check_timeout_and_retries(
     expect(virtual_service, timeout > 0, "a route has no timeout", path=f"{path}.timeout", value=http.timeout)
     if http.retries is not None:
         attempts = http.retries.attempts or 0
-        max_attempts = profile.mesh.max_retry_attempts
+        max_attempts = thresholds.MAX_RETRY_ATTEMPTS
         message = f"a route makes {attempts} retries, the limit is {max_attempts}"
         expect(virtual_service, 0 <= attempts <= max_attempts, message, path=f"{path}.retries.attempts", value=attempts)
         per_try_timeout = http.retries.per_try_timeout

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.application.addresses import parse_address
 from evenkeel.audit.fixtures import ClusterDNS, Expect, Profile, Registries, Services, Snapshot, Workloads, control
 from evenkeel.kube.objects.istio import ServiceEntry
@@ -24,13 +25,11 @@ DNS_RESPONSE_CODES = {1: "FORMERR", 2: "SERVFAIL", 3: "NXDOMAIN", 5: "REFUSED"}
     reason="Services find each other by name: if DNS is slow or fails, so does every call between them.",
     remedy="Look at the pod's log and CPU (is it throttled?), at the forward plugin's upstreams, and at its Corefile.",
 )
-def test_dns_pods_respond_correctly_and_in_time(
-    dns: ClusterDNS, services: Services, profile: Profile, expect: Expect
-) -> None:
+def test_dns_pods_respond_correctly_and_in_time(dns: ClusterDNS, services: Services, expect: Expect) -> None:
     """Each Ready pod behind the kube-dns Service in kube-system is queried five times for kubernetes.default.svc in the
     cluster's domain, over TCP through a port-forward. It must return the address of that Service. The median latency,
-    which includes the path through the API server and the kubelet, must be within the policy's `access.max_dns_s`. The
-    result is unknown if pods/portforward is not allowed.
+    which includes the path through the API server and the kubelet, must be within 0.5 s. The result is unknown if
+    pods/portforward is not allowed.
     """
     lookups = dns.lookup_results
     expected = services.get_or_empty("default", "kubernetes").addresses
@@ -49,7 +48,7 @@ def test_dns_pods_respond_correctly_and_in_time(
             message = f"a DNS lookup returns {resolved} instead of {', '.join(sorted(expected))}"
             if expect(pod, set(expected).intersection(response.addresses), message, path=path, value=resolved):
                 median_s = response.median_s
-                limit_s = profile.access.max_dns_s
+                limit_s = thresholds.MAX_DNS_S
                 message = (
                     f"takes {median_s * 1000:.0f} ms to respond to a DNS lookup, the limit is {limit_s * 1000:.0f} ms"
                 )
@@ -71,12 +70,11 @@ DEFAULT_HEARTBEAT_TIMEOUT_S = {"Eureka": 90, "Consul": 30, "Nacos": 15}
     remedy="Run three or five members as one cluster, and shorten the heartbeat timeout in the server or the client.",
 )
 def test_registries_have_quorum_and_short_heartbeats(registries: Registries, profile: Profile, expect: Expect) -> None:
-    """Consul, ZooKeeper, etcd and Nacos in scope must have an odd number of at least the policy's
-    `access.min_registry_members` members, and no setting that prevents clustering (standalone, -dev). They are
-    recognised by image, and several single-pod workloads in a namespace count as one registry. Eureka must have at
-    least `min_replicas` peers. Heartbeat and session timeouts in environment variables and ConfigMaps must be at most
-    `recovery_budget_s`. Without such a setting, the result for Consul, Nacos and Eureka is unknown, because each
-    instance may choose its own.
+    """Consul, ZooKeeper, etcd and Nacos in scope must have an odd number of at least three members, and no setting that
+    prevents clustering (standalone, -dev). They are recognised by image, and several single-pod workloads in a
+    namespace count as one registry. Eureka must have at least `min_replicas` peers. Heartbeat and session timeouts in
+    environment variables and ConfigMaps must be at most `recovery_budget_s`. Without such a setting, the result for
+    Consul, Nacos and Eureka is unknown, because each instance may choose its own.
     """
     configured_products = set()
     objective_s = profile.recovery_budget_s
@@ -97,7 +95,7 @@ def test_registries_have_quorum_and_short_heartbeats(registries: Registries, pro
         workload = members[0].workload
         count = sum(member.workload.effective_replicas for member in members)
         path, value = workload.replicas_evidence
-        required = profile.access.min_registry_members if product in QUORUM_PRODUCTS else profile.min_replicas
+        required = thresholds.MIN_QUORUM if product in QUORUM_PRODUCTS else profile.min_replicas
         enough = expect.at_least(workload, count, required, f"member(s) of {product}", path=path, value=value)
         if enough and product in QUORUM_PRODUCTS:
             message = f"{product} has {count} members: an even number survives no more failures than {count - 1}"
@@ -134,16 +132,16 @@ _NON_SERVER_VARIABLE = re.compile(r"(?i)(NO_?PROXY|DNS|NAMESERVER|LISTEN|BIND)")
     "Service; let programs use the Service's name.",
 )
 def test_external_servers_are_behind_a_service(
-    services: Services, workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect
+    services: Services, workloads: Workloads, snapshot: Snapshot, expect: Expect
 ) -> None:
-    """A Service without a selector must have at least the policy's `min_endpoints` ready addresses in its
-    EndpointSlices, or in the Endpoints of the same name. So must a ServiceEntry with static addresses. Exempt are
-    default/kubernetes, Services that a controller owns, and Services whose endpoints are written by pods of the
-    cluster, as Patroni does. An ExternalName must be a host name, not an IP address. No environment variable of a
-    workload may contain a server's IP address: in a URL, with a port, or alone if the variable's name indicates an
-    address. Loopback and cluster addresses are skipped.
+    """A Service without a selector must have at least two ready addresses in its EndpointSlices, or in the Endpoints of
+    the same name. So must a ServiceEntry with static addresses. Exempt are default/kubernetes, Services that a
+    controller owns, and Services whose endpoints are written by pods of the cluster, as Patroni does. An ExternalName
+    must be a host name, not an IP address. No environment variable of a workload may contain a server's IP address: in
+    a URL, with a port, or alone if the variable's name indicates an address. Loopback and cluster addresses are
+    skipped.
     """
-    required = profile.min_endpoints
+    required = thresholds.MIN_ENDPOINTS
     unit = "ready address(es)"
     for service in services.list_objects(Service):
         name = service.spec.external_name

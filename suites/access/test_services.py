@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import timedelta
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.access.breaks import report_breaks
 from evenkeel.audit.fixtures import Expect, Nodes, Profile, Services, Snapshot, Workloads, control
 from evenkeel.base.result.cause_codes import CauseCode
@@ -61,17 +62,17 @@ def test_selector_and_ports_match_pods(
     reason="With one endpoint, the Service is down from the moment its pod fails until a replacement is Ready.",
     remedy="Run two or more replicas (APP-01), and look at why the others are not Ready (APP-02).",
 )
-def test_two_ready_endpoints(services: Services, profile: Profile, expect: Expect) -> None:
-    """Each Service with a selector must have at least the policy's `min_endpoints` distinct ready addresses in its
-    EndpointSlices. With publishNotReadyAddresses, the serving addresses are counted. Services whose workloads are all
-    scaled to zero are skipped, and so are those that select one member of a StatefulSet by name.
+def test_two_ready_endpoints(services: Services, expect: Expect) -> None:
+    """Each Service with a selector must have at least two distinct ready addresses in its EndpointSlices. With
+    publishNotReadyAddresses, the serving addresses are counted. Services whose workloads are all scaled to zero are
+    skipped, and so are those that select one member of a StatefulSet by name.
     """
     for service in services.with_selector():
         workloads = services.workloads(service)
         scaled_to_zero = workloads and all(w.replicated and w.replicas == 0 for w in workloads)
         if not scaled_to_zero and not services.selects_single_pod(service):
             addresses = list(services.ready_endpoints(service))
-            required = profile.min_endpoints
+            required = thresholds.MIN_ENDPOINTS
             expect.at_least(service, len(addresses), required, "Ready endpoint(s)", path="endpoints", value=addresses)
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, Profile, Workloads, control
+from evenkeel.audit import thresholds
+from evenkeel.audit.fixtures import Expect, Workloads, control
 from evenkeel.kube.objects.workload import CronJob, Job
 
 CRONJOB_SYNC_PERIOD_S = 10  # the controller may miss a starting deadline that is shorter than this
@@ -18,14 +19,14 @@ CRONJOB_SYNC_PERIOD_S = 10  # the controller may miss a starting deadline that i
     remedy="Set activeDeadlineSeconds, a backoffLimit of at least 1, and concurrencyPolicy Forbid or Replace.",
     source="Kubernetes: Jobs; Kubernetes: CronJob",
 )
-def test_jobs_have_deadline_and_retries(workloads: Workloads, profile: Profile, expect: Expect) -> None:
+def test_jobs_have_deadline_and_retries(workloads: Workloads, expect: Expect) -> None:
     """This control checks CronJobs and Jobs without an owner, unless they are suspended or finished. They must set
-    activeDeadlineSeconds. Their backoffLimit (6 by default) must be between 1 and the policy's
-    `application.max_backoff_limit`; 0 is accepted with a podFailurePolicy or a backoffLimitPerIndex. A CronJob's
-    concurrencyPolicy must not be Allow. Its startingDeadlineSeconds, if set, must be at least 10 s, because the CronJob
-    controller checks only that often; a shorter one always counts.
+    activeDeadlineSeconds. Their backoffLimit (6 by default) must be between 1 and 10; 0 is accepted with a
+    podFailurePolicy or a backoffLimitPerIndex. A CronJob's concurrencyPolicy must not be Allow. Its
+    startingDeadlineSeconds, if set, must be at least 10 s, because the CronJob controller checks only that often; a
+    shorter one always counts.
     """
-    max_retries = profile.application.max_backoff_limit
+    max_retries = thresholds.MAX_BACKOFF_LIMIT
     for workload in workloads.all():
         job = workload.object
         if isinstance(job, Job) and not job.finished:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, View, Workload, Workloads, control
 from evenkeel.kube.objects.pod import ContainerStatus, Pod
 from evenkeel.kube.objects.workload import DaemonSet, DaemonSetStatus, WorkloadStatus
@@ -128,7 +129,7 @@ def _is_selected_by_a_service(pod: Pod, snapshot: Snapshot) -> bool:
 def test_no_crash_loops_or_oom_kills(view: View, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """This control checks every unfinished pod in scope, including those of Jobs. No container may be in
     CrashLoopBackOff, or have just failed for the second time within the maximum back-off of 5 min. None may have been
-    OOMKilled within the policy's `application.recent_s`. A container that terminated within that time may have at most
+    OOMKilled within the last day. A container that terminated within that time may have at most
     `application.max_restarts_per_day` restarts for each started day of the pod's age.
     """
     for pod in view.list_objects(Pod):
@@ -161,7 +162,7 @@ def _crash_findings(
     for field, state in (("state", status.state), ("lastState", status.last_state)):
         terminated = state.terminated
         age_s = snapshot.age_s(terminated.finished_at) if terminated is not None else None
-        if terminated is not None and age_s is not None and age_s <= limits.recent_s:
+        if terminated is not None and age_s is not None and age_s <= thresholds.RECENT_CRASH_S:
             recent = True
             if terminated.reason == "OOMKilled":
                 message = f"{name} was killed for using too much memory (OOMKilled)"

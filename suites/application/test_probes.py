@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.application import liveness as liveness_risks
 from evenkeel.audit.application import probes
 from evenkeel.audit.fixtures import Expect, Profile, Workload, Workloads, control
@@ -201,14 +202,14 @@ def test_readiness_probe_detects_failure_in_time(workloads: Workloads, profile: 
     "often, or use gRPC or HTTP.",
     source="Kubernetes: Configure Liveness, Readiness and Startup Probes",
 )
-def test_probe_ports_and_periods_are_valid(workloads: Workloads, profile: Profile, expect: Expect) -> None:
+def test_probe_ports_and_periods_are_valid(workloads: Workloads, expect: Expect) -> None:
     """This control checks every probe of every long-running container. A named port must be declared for TCP by the
     container itself. A port number need not be declared, but the pod must not declare it only for another protocol.
-    Probes of another host are skipped. The period of an exec probe must be at least the policy's
-    `application.min_exec_period_s`, except for startup probes, which stop after they succeed; a shorter one is
-    advice. An undeclared number is unknown if the other probes use a declared port and nothing else mentions it.
+    Probes of another host are skipped. The period of an exec probe must be at least 5 s, except for startup probes,
+    which stop after they succeed; a shorter one is advice. An undeclared number is unknown if the other probes use a
+    declared port and nothing else mentions it.
     """
-    min_period_s = profile.application.min_exec_period_s
+    min_period_s = thresholds.MIN_EXEC_PERIOD_S
     for workload in workloads.all():
         for _, doubt in stray_probes(workload):
             expect.uncertain(workload, doubt)

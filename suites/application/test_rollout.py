@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.application import probes
 from evenkeel.audit.fixtures import Budgets, Expect, Profile, Workloads, control
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet
@@ -187,14 +188,13 @@ def test_changes_roll_out_and_can_be_rolled_back(workloads: Workloads, expect: E
 def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """A pod's terminationGracePeriodSeconds (30 by default) must exceed the sleep of its preStop hook. For containers
     behind a Service it must exceed the sum of that sleep, the configured shutdown delay and the time to finish open
-    requests. The last is taken from the container's configuration, otherwise from the policy's `application.drain_s`.
-    Sleep and delay together must last at least `application.deregister_s`. They are read from preStop hooks, from
-    flags and variables about shutdown or draining, from CoreDNS's `lameduck`, and from the policy's `behavior`.
-    Any other preStop hook, and a configured drain, are accepted without
-    a duration. With none of these the behaviour on SIGTERM is unknown; ELA-06 measures it. Behind an Ingress or a
-    Gateway API route that is a failure, because the proxy learns of a deletion later than the pod does. It is advice
-    for a single pod, and if an update stops all pods anyway. A grace period that ends before the sleep and the delay
-    do always counts, because the process is killed before it begins to shut down.
+    requests. The last is taken from the container's configuration, and is otherwise 5 s. Sleep and delay together must
+    last at least `application.deregister_s`. They are read from preStop hooks, from flags and variables about shutdown
+    or draining, from CoreDNS's `lameduck`, and from the policy's `behavior`. Any other preStop hook, and a configured
+    drain, are accepted without a duration. With none of these the behaviour on SIGTERM is unknown; ELA-06 measures it.
+    Behind an Ingress or a Gateway API route that is a failure, because the proxy learns of a deletion later than the
+    pod does. It is advice for a single pod, and if an update stops all pods anyway. A grace period that ends before the
+    sleep and the delay do always counts, because the process is killed before it begins to shut down.
     """
     limits = profile.application
     for workload in workloads.long_running():
@@ -218,7 +218,7 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
                     expect(workload, grace_s > sleep_s, message, path=path, value=grace_s, broken=sleep_s > 0)
                 continue
             serving_s = shutdown.serves_after_deletion_s
-            needed_s = serving_s + (shutdown.drain_timeout_s or limits.drain_s)
+            needed_s = serving_s + (shutdown.drain_timeout_s or thresholds.DRAIN_S)
             message = (
                 f"its termination grace period is {grace_s} s, but {name} needs more than {needed_s:g} s to shut down"
             )

@@ -23,13 +23,13 @@ from evenkeel.model.scheduling.spread import SpreadRule, is_kept_on_one_node, sp
     reason="All replicas on one node are lost when that node fails.",
     remedy="Add topologySpreadConstraints (or podAntiAffinity) on kubernetes.io/hostname, then restart the rollout.",
 )
-def test_ready_replicas_are_on_two_nodes(workloads: Workloads, profile: Profile, expect: Expect) -> None:
+def test_ready_replicas_are_on_two_nodes(workloads: Workloads, expect: Expect) -> None:
     """For every workload with two or more desired replicas, its Ready pods (found through their owner references) must
-    run on at least the policy's `min_nodes_per_service` nodes. APP-02 reports workloads without any Ready pod.
+    run on at least two nodes. APP-02 reports workloads without any Ready pod.
     """
     for workload in workloads.replicated_nonzero():
         if workload.replicas >= 2 and workload.ready_pods:
-            redundancy.check_node_spread(workload, workload.ready_pods, profile, expect)
+            redundancy.check_node_spread(workload, workload.ready_pods, expect)
 
 
 @control(

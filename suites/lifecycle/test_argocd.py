@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workload, Workloads, control
 from evenkeel.audit.lifecycle import argocd, members
 from evenkeel.kube.objects.delivery import ArgoApplication
@@ -133,7 +134,7 @@ def test_argocd_is_redundant(workloads: Workloads, profile: Profile, expect: Exp
         for workload in redis_servers:
             message = "is a Redis without Sentinel: Argo CD stops while it is down"
             if expect(workload, workload.kind == "StatefulSet", message, path="kind", value=workload.kind):
-                members.check_ready_replicas(workload, profile.lifecycle.min_quorum, expect)
+                members.check_ready_replicas(workload, thresholds.MIN_QUORUM, expect)
         for workload in components.get("application-controller", ()):
             if workload.kind == "StatefulSet":  # a Deployment's controllers distribute the clusters dynamically
                 _check_sharding(workload, expect)

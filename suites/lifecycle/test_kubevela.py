@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import kubevela, members
 from evenkeel.kube.objects.delivery import VelaApplication
@@ -93,17 +94,17 @@ def _check_running(application: VelaApplication, profile: Profile, expect: Expec
     "controller.",
 )
 def test_controller_usage(workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """The current usage of each vela-core pod, from the metrics API, is at most the policy's
-    `lifecycle.controller_cores` and `controller_memory` for up to `controller_applications` Applications (half a core
-    and 200 MB for 100), in proportion for more. Unknown without the metrics API.
+    """The current usage of each vela-core pod, from the metrics API, is at most half a core and 200 MB for up to the
+    policy's `lifecycle.controller_applications` Applications (100 by default), in proportion for more. Unknown without
+    the metrics API.
     """
     if not kubevela.core_controllers(workloads.in_all_namespaces()):
         expect.not_applicable("there is no KubeVela controller")
     limits = profile.lifecycle
     count = len(snapshot.list_objects(VelaApplication))
     scale = max(1.0, count / limits.controller_applications)
-    cores = limits.controller_cores * scale
-    memory = limits.controller_memory * scale
+    cores = thresholds.KUBEVELA_CORES * scale
+    memory = thresholds.KUBEVELA_MEMORY_BYTES * scale
     for pod in mappings(snapshot.evidence("kubevela-usage"), "pods"):
         name = f"Pod {text(pod, 'metadata.namespace')}/{text(pod, 'metadata.name')}"
         try:
@@ -113,10 +114,9 @@ def test_controller_usage(workloads: Workloads, snapshot: Snapshot, profile: Pro
             )
         except InvalidValueError as error:
             raise Unreadable(f"can't decode the response of the metrics API: {error}") from error
-        message = f"uses {used_cores:.3g} cores to manage {count} Application(s), but the policy allows {cores:.3g}"
+        message = f"uses {used_cores:.3g} cores to manage {count} Application(s), but the limit is {cores:.3g}"
         expect(name, used_cores <= cores, message, path="metrics cpu", value=round(used_cores, 3))
         message = (
-            f"uses {used_bytes / 1e6:.0f} MB to manage {count} Application(s), "
-            f"but the policy allows {memory / 1e6:.0f} MB"
+            f"uses {used_bytes / 1e6:.0f} MB to manage {count} Application(s), but the limit is {memory / 1e6:.0f} MB"
         )
         expect(name, used_bytes <= memory, message, path="metrics memory", value=round(used_bytes))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import ControlPlane, Expect, Services, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import members, monitoring
 from evenkeel.kube.objects.cluster import Namespace, Node
@@ -32,11 +33,12 @@ SCRAPE_ANNOTATION = "prometheus.io/scrape"
 def test_monitoring_is_redundant(workloads: Workloads, expect: Expect) -> None:
     """This control checks the operator's Prometheus and Alertmanager objects, and workloads with their images in any
     namespace, except those in agent mode, which only scrape. They must have at least the policy's
-    `lifecycle.min_prometheus` and `min_alertmanagers` replicas. The operator's objects need a topologySpreadConstraint
-    or a podAntiAffinity (APP-19 checks plain workloads), and several plain Alertmanagers must form a cluster
-    (--cluster.peer). Alerts must go to Alertmanagers found by discovery, or to a list of all of them, because a single
-    address in front of several reaches only one. The Service that a Prometheus object names in alerting.alertmanagers
-    must exist. A Prometheus without rules gets only advice about alerts. Configuration that is not found is unknown.
+    `lifecycle.min_prometheus` replicas of Prometheus, and three of Alertmanager. The operator's objects need a
+    topologySpreadConstraint or a podAntiAffinity (APP-19 checks plain workloads), and several plain Alertmanagers must
+    form a cluster (--cluster.peer). Alerts must go to Alertmanagers found by discovery, or to a list of all of them,
+    because a single address in front of several reaches only one. The Service that a Prometheus object names in
+    alerting.alertmanagers must exist. A Prometheus without rules gets only advice about alerts. Configuration that is
+    not found is unknown.
     """
     snapshot = workloads.snapshot
     limits = workloads.profile.lifecycle
@@ -50,7 +52,7 @@ def test_monitoring_is_redundant(workloads: Workloads, expect: Expect) -> None:
             kinds=[Prometheus, *POD_SOURCES],
         )
     for resource in (*snapshot.list_objects(Prometheus), *snapshot.list_objects(Alertmanager)):
-        required = limits.min_prometheus if isinstance(resource, Prometheus) else limits.min_alertmanagers
+        required = limits.min_prometheus if isinstance(resource, Prometheus) else thresholds.MIN_ALERTMANAGERS
         count = members.check_spec_field(resource, "replicas", required, expect, default=1, role="replica")
         rule = get_nested(resource.spec, "affinity.podAntiAffinity") or resource.spec.get("topologySpreadConstraints")
         message = "no rule spreads its pods over nodes: one failure can take all of them"
@@ -59,7 +61,7 @@ def test_monitoring_is_redundant(workloads: Workloads, expect: Expect) -> None:
         _check_operator_alerting(prometheus, snapshot, expect)
     managers = find_without_operator(all_workloads, {"alertmanager"})
     for software in managers:
-        members.check_replicas(software.workload, limits.min_alertmanagers, expect)
+        members.check_replicas(software.workload, thresholds.MIN_ALERTMANAGERS, expect)
         unclustered = "cluster.peer" not in software.container.flags and software.workload.effective_replicas > 1
         if unclustered and any(word.startswith(("$", "`")) for word in software.container.command_words):
             expect.uncertain(software.workload, "its arguments are computed at startup, and may include --cluster.peer")

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, Leases, Profile, Snapshot, Workloads, control
+from evenkeel.audit import thresholds
+from evenkeel.audit.fixtures import Expect, Leases, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import access_keys, members
 from evenkeel.kube.objects.cluster import Lease
 from evenkeel.kube.objects.delivery import ManagedCluster, Placement
@@ -34,21 +35,20 @@ LEASE_GRACE_FACTOR = 5  # the hub waits this many lease durations (pkg/registrat
     "their work instead of storing their credentials.",
 )
 def test_hub_is_redundant_and_clusters_are_available(
-    workloads: Workloads, snapshot: Snapshot, leases: Leases, profile: Profile, expect: Expect
+    workloads: Workloads, snapshot: Snapshot, leases: Leases, expect: Expect
 ) -> None:
-    """This control applies if there are ManagedClusters. Every Deployment in the hub's namespaces must have
-    `lifecycle.min_hub_replicas` Ready pods. Each cluster's conditions must show that it is accepted, joined and
-    available, and its Lease must have been renewed within five times its duration, as the hub requires. Each Placement
-    must be satisfied. No Secret may hold a cluster's credentials (recognised by the labels of KubeVela and Argo CD, or
-    the names in `lifecycle.cluster_keys`), except those that ManagedServiceAccounts rotate and the agent's own
-    credentials for the hub.
+    """This control applies if there are ManagedClusters. Every Deployment in the hub's namespaces must have three Ready
+    pods. Each cluster's conditions must show that it is accepted, joined and available, and its Lease must have been
+    renewed within five times its duration, as the hub requires. Each Placement must be satisfied. No Secret may hold a
+    cluster's credentials (recognised by the labels of KubeVela and Argo CD, or the names in `lifecycle.cluster_keys`),
+    except those that ManagedServiceAccounts rotate and the agent's own credentials for the hub.
     """
     clusters = snapshot.list_objects(ManagedCluster)
     if not clusters:
         expect.not_applicable("there is no ManagedCluster: this cluster is not a hub")
     for workload in workloads.in_all_namespaces():
         if workload.namespace in HUB_NAMESPACES and workload.kind == "Deployment" and workload.effective_replicas > 0:
-            members.check_ready_replicas(workload, profile.lifecycle.min_hub_replicas, expect)
+            members.check_ready_replicas(workload, thresholds.MIN_HUB_REPLICAS, expect)
     for cluster in clusters:
         _check_managed_cluster(cluster, leases, expect)
     for placement in snapshot.list_objects(Placement):

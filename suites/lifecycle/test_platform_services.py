@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import Expect, Profile, Workloads, control
 from evenkeel.audit.lifecycle import members
 from evenkeel.kube.snapshot.views.software import find_without_operator
@@ -50,13 +51,13 @@ def test_platform_services_are_redundant(workloads: Workloads, profile: Profile,
     """This control checks workloads in scope whose image is a configuration center (Nacos, Apollo), a service registry
     (Eureka), an image or artifact registry (Harbor, distribution, Nexus), a CI or Git server (Jenkins, GitLab, Drone,
     Gitea), a secret store or an identity provider. They must have at least the policy's `min_replicas`, or an odd
-    number of at least `lifecycle.min_quorum` if they need a quorum. Runners, workloads scaled to zero and workloads
-    that an operator owns are skipped. ACC-11 checks the heartbeats of service registries.
+    number of at least three if they need a quorum. Runners, workloads scaled to zero and workloads that an operator
+    owns are skipped. ACC-11 checks the heartbeats of service registries.
     """
     for software in find_without_operator(workloads.all(), SERVICE_TYPE_BY_IMAGE):
         product = product_of(software.name)
         needs_quorum = product is not None and product.needs_majority
-        required = profile.lifecycle.min_quorum if needs_quorum else profile.min_replicas
+        required = thresholds.MIN_QUORUM if needs_quorum else profile.min_replicas
         members.check_replicas(
             software.workload,
             required,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit import redundancy
+from evenkeel.audit import redundancy, thresholds
 from evenkeel.audit.fixtures import ClusterDNS, Expect, Nodes, Profile, Services, Workloads, control
 from evenkeel.kube.objects.extension import APIService
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
@@ -35,8 +35,8 @@ METRICS_GROUP = "metrics.k8s.io"
 )
 def test_dns_is_redundant(dns: ClusterDNS, profile: Profile, expect: Expect) -> None:
     """The Service in kube-system that is labelled k8s-app=kube-dns (or named kube-dns) must have at least the policy's
-    `min_replicas` Ready pods on at least `min_nodes_per_service` nodes, and a PodDisruptionBudget must select them. The
-    result is unknown without such a Service.
+    `min_replicas` Ready pods on at least two nodes, and a PodDisruptionBudget must select them. The result is unknown
+    without such a Service.
     """
     service = dns.service
     pods = dns.pods
@@ -125,8 +125,8 @@ def test_addons_have_priority(workloads: Workloads, expect: Expect) -> None:
     source="Kubernetes: API Aggregation Layer",
 )
 def test_aggregated_apis_are_available(services: Services, expect: Expect) -> None:
-    """Each APIService that is backed by a Service must be Available, and that Service must have at least the policy's
-    `min_endpoints` Ready endpoints. The API server itself serves the other APIServices. SYS-34 checks the metrics API.
+    """Each APIService that is backed by a Service must be Available, and that Service must have at least two Ready
+    endpoints. The API server itself serves the other APIServices. SYS-34 checks the metrics API.
     """
     for api in services.list_objects(APIService):
         if api.spec.service is not None and api.spec.group != METRICS_GROUP:
@@ -143,9 +143,9 @@ def test_aggregated_apis_are_available(services: Services, expect: Expect) -> No
     remedy="Install metrics-server with two replicas on two nodes (its high-availability manifest).",
 )
 def test_metrics_api_is_available(services: Services, expect: Expect) -> None:
-    """The APIService of metrics.k8s.io must be Available, and its Service must have at least the policy's
-    `min_endpoints` Ready endpoints. A missing APIService is a finding if a HorizontalPodAutoscaler uses resource
-    metrics. Otherwise the control is not applicable.
+    """The APIService of metrics.k8s.io must be Available, and its Service must have at least two Ready endpoints. A
+    missing APIService is a finding if a HorizontalPodAutoscaler uses resource metrics. Otherwise the control is not
+    applicable.
     """
     apis = [api for api in services.list_objects(APIService) if api.spec.group == METRICS_GROUP]
     for api in apis:
@@ -172,7 +172,7 @@ def _check_api_service(api: APIService, services: Services, expect: Expect) -> N
     expect(api, available, f"is not available: {reason}", path="status.conditions[Available]")
     if api.spec.service is not None:
         service = services.get_or_empty(*api.spec.service.key)
-        required = services.profile.min_endpoints
+        required = thresholds.MIN_ENDPOINTS
         endpoints = sorted(services.ready_endpoints(service))
         unit = f"Ready endpoint(s) behind {service.reference}"
         expect.at_least(api, len(endpoints), required, unit, path="spec.service", value=endpoints)

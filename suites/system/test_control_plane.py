@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import ControlPlane, Expect, Profile, Services, control
+from evenkeel.audit import thresholds
+from evenkeel.audit.fixtures import ControlPlane, Expect, Services, control
 from evenkeel.kube.snapshot.views.control_plane import API_SERVER, COMPONENTS, CONTROLLER_MANAGER, ETCD, SCHEDULER
 
 CRITICAL_PRIORITY_CLASSES = ("system-node-critical", "system-cluster-critical")
@@ -19,17 +20,16 @@ SYSTEM_CRITICAL_PRIORITY = 2_000_000_000  # the priority of system-cluster-criti
     remedy="Add control-plane nodes until there are three, on machines that don't fail together; repair those that "
     "are NotReady.",
 )
-def test_three_control_plane_nodes_are_ready(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
-    """At least the policy's `min_control_planes` nodes with the label node-role.kubernetes.io/control-plane (or
-    master) must be Ready. The control is not applicable to a managed control plane, and unknown if no node has the
-    label.
+def test_three_control_plane_nodes_are_ready(control_plane: ControlPlane, expect: Expect) -> None:
+    """At least three nodes with the label node-role.kubernetes.io/control-plane (or master) must be Ready. The control
+    is not applicable to a managed control plane, and unknown if no node has the label.
     """
     nodes = control_plane.nodes
     path = "nodes[control-plane].status.conditions[Ready]"
     ready = [node.name for node in nodes if node.ready]
     not_ready = [node.name for node in nodes if not node.ready]
     unit = "Ready control-plane node(s)" + (f" (not Ready: {', '.join(not_ready)})" if not_ready else "")
-    expect.at_least("cluster", len(ready), profile.min_control_planes, unit, path=path, value=ready)
+    expect.at_least("cluster", len(ready), thresholds.MIN_CONTROL_PLANES, unit, path=path, value=ready)
 
 
 @control(
@@ -63,10 +63,9 @@ def test_control_plane_nodes_run_every_component(control_plane: ControlPlane, ex
     "fails.",
     remedy="Run more API servers; check that each has an --advertise-address of its own, and that it is Ready.",
 )
-def test_two_api_servers(control_plane: ControlPlane, services: Services, profile: Profile, expect: Expect) -> None:
-    """The EndpointSlices of default/kubernetes must have at least the policy's `min_api_servers` distinct ready
-    addresses. A single address of a managed control plane is unknown: it is probably a load balancer, and the API
-    servers behind it can't be seen.
+def test_two_api_servers(control_plane: ControlPlane, services: Services, expect: Expect) -> None:
+    """The EndpointSlices of default/kubernetes must have at least two distinct ready addresses. A single address of a
+    managed control plane is unknown: it is probably a load balancer, and the API servers behind it can't be seen.
     """
     service = services.get_or_empty("default", "kubernetes")
     addresses = sorted(services.ready_endpoints(service))
@@ -76,7 +75,7 @@ def test_two_api_servers(control_plane: ControlPlane, services: Services, profil
             f"{addresses[0]}, which is either the provider's load balancer or its only API server"
         )
     expect.at_least(
-        service, len(addresses), profile.min_api_servers, "API server(s)", path="endpoints", value=addresses
+        service, len(addresses), thresholds.MIN_API_SERVERS, "API server(s)", path="endpoints", value=addresses
     )
 
 

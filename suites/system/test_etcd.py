@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from math import inf
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import Etcd, Expect, Nodes, Profile, control
 from evenkeel.kube.snapshot.views.control_plane import host_of
 
@@ -22,17 +23,16 @@ MIN_FRAGMENTATION_CHECK_BYTES = 100 * 2**20
     reason="etcd needs a majority: three members survive the loss of one, and so do four. A learner doesn't vote.",
     remedy="Run three or five members; promote a learner or remove it; start a member that never joined, or remove it.",
 )
-def test_odd_number_of_voting_members(etcd: Etcd, profile: Profile, expect: Expect) -> None:
+def test_odd_number_of_voting_members(etcd: Etcd, expect: Expect) -> None:
     """Every member in `etcdctl member list` must have started (it has a name) and must not be a learner. The number of
-    voting members must be odd and at least the policy's `min_etcd_members`. The result is unknown if etcd can't be
-    queried.
+    voting members must be odd and at least three. The result is unknown if etcd can't be queried.
     """
     for member in etcd.members:
         expect(member, member.name, "was added but never started", path="name", value=member.name)
         message = "is a learner: it has no vote and does not count towards the quorum"
         expect(member, not member.learner, message, path="isLearner", value=True)
     voting = [m.name for m in etcd.members if m.is_voter]
-    expect.at_least("etcd", len(voting), profile.min_etcd_members, "voting member(s)", path="members", value=voting)
+    expect.at_least("etcd", len(voting), thresholds.MIN_ETCD_MEMBERS, "voting member(s)", path="members", value=voting)
     message = f"{len(voting)} voting members: an even number survives no more failures than one member fewer"
     expect("etcd", len(voting) % 2 == 1, message, path="members", value=voting)
 
@@ -104,21 +104,19 @@ def test_no_alarm(etcd: Etcd, expect: Expect) -> None:
     "or raise --quota-backend-bytes.",
     source="etcd: Maintenance, Defragmentation",
 )
-def test_database_is_below_quota(etcd: Etcd, profile: Profile, expect: Expect) -> None:
+def test_database_is_below_quota(etcd: Etcd, expect: Expect) -> None:
     """Each member's dbSize divided by its quota (dbSizeQuota, or 2 GiB if an older etcd does not report it) must be at
-    most the policy's `etcd.max_database_ratio`. For files of 100 MiB or more, the unused share, 1 - dbSizeInUse /
-    dbSize, must be at most `etcd.max_fragmentation`.
+    most 0.8. For files of 100 MiB or more, the unused share, 1 - dbSizeInUse / dbSize, must be at most 0.5.
     """
-    limits = profile.etcd
     for member, status in etcd.responding_members:
         if not status.db_size:
             continue
         ratio = status.db_size / (status.db_size_quota or DEFAULT_QUOTA_BYTES)
         message = f"the database takes {ratio:.0%} of its quota"
-        expect(member, ratio <= limits.max_database_ratio, message, path="status.dbSize", value=status.db_size)
+        expect(member, ratio <= thresholds.MAX_DATABASE_RATIO, message, path="status.dbSize", value=status.db_size)
         unused = 1 - status.db_size_in_use / status.db_size
         message = f"{unused:.0%} of the database file is unused (fragmentation)"
-        acceptable = unused <= limits.max_fragmentation or status.db_size < MIN_FRAGMENTATION_CHECK_BYTES
+        acceptable = unused <= thresholds.MAX_FRAGMENTATION or status.db_size < MIN_FRAGMENTATION_CHECK_BYTES
         expect(member, acceptable, message, path="status.dbSizeInUse", value=status.db_size_in_use)
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import ControlPlane, Expect, Profile, Snapshot, control
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.operations import VeleroSchedule
@@ -111,17 +112,16 @@ def test_etcd_requires_tls_and_has_safe_timeouts(control_plane: ControlPlane, ex
 )
 def test_etcd_overrides_have_a_quorum(control_plane: ControlPlane, profile: Profile, expect: Expect) -> None:
     """This control applies only if an API server has --etcd-servers-overrides. Each override must list an odd number of
-    servers, at least the policy's `min_etcd_members`. Each server must be the advertised address of an etcd pod in the
-    cluster, so that the other controls can check it. Otherwise the result is unknown, unless the policy states how it
-    is made redundant.
+    servers, at least three. Each server must be the advertised address of an etcd pod in the cluster, so that the other
+    controls can check it. Otherwise the result is unknown, unless the policy states how it is made redundant.
     """
     advertised = {url for pod in control_plane.pods(ETCD) for url in flag_values(pod, "advertise-client-urls")}
     for pod in control_plane.pods(API_SERVER):
         for override in flag_values(pod, "etcd-servers-overrides"):
             resource, _, servers = override.partition("#")
             urls = [url for url in servers.split(";") if url]
-            enough = len(urls) >= profile.min_etcd_members and len(urls) % 2 == 1
-            requirement = f"wanted an odd number of at least {profile.min_etcd_members}"
+            enough = len(urls) >= thresholds.MIN_ETCD_MEMBERS and len(urls) % 2 == 1
+            requirement = f"wanted an odd number of at least {thresholds.MIN_ETCD_MEMBERS}"
             message = f"resource {resource} is stored on {len(urls)} etcd server(s), {requirement}"
             expect(pod, enough, message, path="--etcd-servers-overrides", value=override)
             if external_urls := [url for url in urls if url not in advertised]:

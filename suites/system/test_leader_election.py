@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import ControlPlane, Etcd, Expect, Leases, Nodes, Profile, Snapshot, control
 from evenkeel.kube.objects.cluster import Lease
 from evenkeel.kube.objects.pod import Pod
@@ -64,13 +65,11 @@ def test_leader_election_is_on(control_plane: ControlPlane, expect: Expect) -> N
     reason="While nobody renews the Lease there is no leader: no pod is scheduled, replaced or reconciled.",
     remedy="Look at the logs of the component's pods; delete the Lease if its component was uninstalled.",
 )
-def test_leases_are_renewed(
-    control_plane: ControlPlane, leases: Leases, nodes: Nodes, profile: Profile, expect: Expect
-) -> None:
+def test_leases_are_renewed(control_plane: ControlPlane, leases: Leases, nodes: Nodes, expect: Expect) -> None:
     """Each Lease with a holder, except the heartbeats of nodes and API servers, must have been renewed within its
     duration plus two seconds for clock skew. The controller-manager and the scheduler must each have a Lease whose
-    holder, identified by its node's name, is one of their Ready pods. A Lease outside kube-system that is older than
-    the policy's `abandoned_lease_s` is assumed to be left over from an uninstalled add-on, and is only noted.
+    holder, identified by its node's name, is one of their Ready pods. A Lease outside kube-system that is older than a
+    day is assumed to be left over from an uninstalled add-on, and is only noted.
     """
     for lease in election_leases(leases.snapshot):
         age = leases.age_s(lease)
@@ -79,7 +78,7 @@ def test_leases_are_renewed(
             continue
         stale = leases.is_expired(lease)
         detail = f"not renewed for {_format_duration(age)}"
-        looks_abandoned = age is None or age > profile.abandoned_lease_s
+        looks_abandoned = age is None or age > thresholds.ABANDONED_LEASE_S
         if stale and looks_abandoned and lease.namespace != NAMESPACE:
             expect.note(f"{lease.reference} looks abandoned: {detail}")
         else:

@@ -7,7 +7,8 @@ import binascii
 import re
 from datetime import datetime
 
-from evenkeel.audit.fixtures import ControlPlane, Expect, Nodes, Profile, Snapshot, control
+from evenkeel.audit import thresholds
+from evenkeel.audit.fixtures import ControlPlane, Expect, Nodes, Snapshot, control
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.extension import APIService
@@ -30,12 +31,12 @@ NO_ROTATION_TTL_S = 1e15  # a kubelet without rotation reports an infinite time
     "kubelets; renew a webhook's certificate with the tool that issued it.",
     source="F-23",
 )
-def test_certificates_are_valid(snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """These certificates are valid for at least the policy's `min_certificate_days`: the serving certificates of the
-    API endpoint and of every API server, controller-manager, scheduler and etcd, as seen in a TLS handshake; the
-    kubelets' client and serving certificates, by their metrics; and in each CA bundle of webhooks and aggregated APIs
-    at least one. Client certificates in files on nodes can't be seen, nor the serving certificates of components that
-    could not be reached: the report notes them.
+def test_certificates_are_valid(snapshot: Snapshot, expect: Expect) -> None:
+    """These certificates are valid for at least 30 days: the serving certificates of the API endpoint and of every API
+    server, controller-manager, scheduler and etcd, as seen in a TLS handshake; the kubelets' client and serving
+    certificates, by their metrics; and in each CA bundle of webhooks and aggregated APIs at least one. Client
+    certificates in files on nodes can't be seen, nor the serving certificates of components that could not be reached:
+    the report notes them.
     """
     evidence = snapshot.evidence("certificates")
     expirations: list[tuple[Object | str, str, datetime | None]] = [
@@ -57,13 +58,15 @@ def test_certificates_are_valid(snapshot: Snapshot, profile: Profile, expect: Ex
                 if days > 0
                 else f"the certificate expired on {not_after:%Y-%m-%d}"
             )
-            expect(subject, days >= profile.min_certificate_days, message, path=path, value=not_after.isoformat())
+            expect(subject, days >= thresholds.MIN_CERTIFICATE_DAYS, message, path=path, value=not_after.isoformat())
     for node, gauges in (evidence.get("kubelets") or {}).items():
         for gauge, ttl_s in gauges.items():
             days = ttl_s / DAY_S
             message = f"its certificate expires in {ttl_s / DAY_S:.0f} days"
             if ttl_s < NO_ROTATION_TTL_S:
-                expect(f"kubelet {node}", days >= profile.min_certificate_days, message, path=gauge, value=round(days))
+                expect(
+                    f"kubelet {node}", days >= thresholds.MIN_CERTIFICATE_DAYS, message, path=gauge, value=round(days)
+                )
     unreadable = evidence.get("unseen", ())
     if unreadable and not expect.checked_counts:
         expect.unknown(f"no certificate could be read: {'; '.join(unreadable)}")

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections import defaultdict
 
-from evenkeel.audit.fixtures import Expect, Profile, Services, Snapshot, control
+from evenkeel.audit import thresholds
+from evenkeel.audit.fixtures import Expect, Services, Snapshot, control
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.extension import Webhook
 from evenkeel.kube.objects.networking import Service
@@ -26,24 +27,22 @@ SERVICE_PATH = "webhooks[].clientConfig.service"
     "namespace with namespaceSelector, or use failurePolicy Ignore if objects may skip the webhook.",
     source="F-24; Kubernetes: Admission Webhook Good Practices",
 )
-def test_fail_closed_webhooks_are_safe(
-    snapshot: Snapshot, services: Services, profile: Profile, expect: Expect
-) -> None:
+def test_fail_closed_webhooks_are_safe(snapshot: Snapshot, services: Services, expect: Expect) -> None:
     """This control checks each webhook with failurePolicy Fail (the default). Its timeoutSeconds (10 by default) must
-    be at most the policy's `max_webhook_timeout_s`. If its rules match core (other than Namespaces), apps, batch,
-    Lease or EndpointSlice objects, its namespaceSelector must exclude kube-system and its own namespace, by
-    kubernetes.io/metadata.name or by the namespaces' labels where they are known. An objectSelector that selects no pod
-    in those namespaces is accepted too; other objectSelectors and matchConditions make the result unknown. On a
-    cluster, its Service must have two or more Ready endpoints on different nodes. In manifests, the workloads behind
-    its Service must have two or more replicas, and a missing workload is unknown. The redundancy of a URL outside the
-    cluster can't be checked. A long timeout is advice for a webhook that matches none of the objects above.
+    be at most 10. If its rules match core (other than Namespaces), apps, batch, Lease or EndpointSlice objects, its
+    namespaceSelector must exclude kube-system and its own namespace, by kubernetes.io/metadata.name or by the
+    namespaces' labels where they are known. An objectSelector that selects no pod in those namespaces is accepted too;
+    other objectSelectors and matchConditions make the result unknown. On a cluster, its Service must have two or more
+    Ready endpoints on different nodes. In manifests, the workloads behind its Service must have two or more replicas,
+    and a missing workload is unknown. The redundancy of a URL outside the cluster can't be checked. A long timeout is
+    advice for a webhook that matches none of the objects above.
     """
     webhooks_by_service: dict[tuple[str, str], list[tuple[Object, str]]] = defaultdict(list)
     for configuration, path, webhook in snapshot.derive(all_webhooks):
         if webhook.failure_policy != "Fail":
             continue
         seconds = webhook.timeout_seconds
-        limit_s = profile.max_webhook_timeout_s
+        limit_s = thresholds.MAX_WEBHOOK_TIMEOUT_S
         message = f"the API server waits up to {seconds} s for webhook {webhook.name}, the limit is {limit_s} s"
         is_critical = _intercepts_critical_resources(webhook)
         field = f"{path}.timeoutSeconds"

@@ -7,6 +7,7 @@ from collections import defaultdict
 from fractions import Fraction
 from typing import Any
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.expect import Expect, Subject
 from evenkeel.audit.lifecycle import members
 from evenkeel.audit.lifecycle.members import MIN_REDUNDANT_MEMBERS
@@ -71,7 +72,7 @@ def _check_max_memory(subject: Subject, max_memory: int | None, limits: Any, pat
 
 def check_operator_resources(view: View, expect: Expect) -> None:
     """Check the custom resources of Redis operators for replicas, failover and memory limits."""
-    quorum = view.profile.lifecycle.min_quorum
+    quorum = thresholds.MIN_QUORUM
     for failover in view.list_objects(RedisFailover):
         members.check_spec_field(failover, "redis.replicas", MIN_REDUNDANT_MEMBERS, expect, default=3, role="replica")
         members.check_spec_field(
@@ -125,9 +126,7 @@ def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
         for software in stores:
             _check_redis(software, bool(sentinels), redis_pods, expect)
         for workload in sentinels:
-            members.check_replicas(
-                workload, workloads.profile.lifecycle.min_quorum, expect, role="sentinel", needs_quorum=True
-            )
+            members.check_replicas(workload, thresholds.MIN_QUORUM, expect, role="sentinel", needs_quorum=True)
 
 
 def _sentinel_flags(software: Software) -> list[bool]:

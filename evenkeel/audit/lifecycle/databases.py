@@ -6,6 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.expect import Expect
 from evenkeel.audit.lifecycle import members
 from evenkeel.audit.lifecycle.members import MIN_REDUNDANT_MEMBERS
@@ -60,7 +61,7 @@ _BACKUP_TOOL = re.compile(
 
 def check_operator_resources(view: View, expect: Expect) -> None:
     """Check the custom resources of PostgreSQL, MySQL, MariaDB and MongoDB operators for members and backups."""
-    quorum = view.profile.lifecycle.min_quorum
+    quorum = thresholds.MIN_QUORUM
     for kind, field, default, needs_quorum in OPERATOR_KINDS:
         for resource in view.list_objects(kind):
             members.check_spec_field(
@@ -141,7 +142,7 @@ def _has_enabled_entry(resource: CustomResource, path: str) -> bool:
 def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
     """Check databases that no operator manages for replication, failover and backups."""
     snapshot = workloads.snapshot
-    quorum = workloads.profile.lifecycle.min_quorum
+    quorum = thresholds.MIN_QUORUM
     backed_up = snapshot.derive(_backed_up_namespaces)
     products = products_checked_by(snapshot, "LCM-18")
     configured = [

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 
+from evenkeel.audit import thresholds
 from evenkeel.audit.expect import Expect, Subject
 from evenkeel.audit.lifecycle import members
-from evenkeel.base.profile import Profile
 from evenkeel.kube.objects.base import CustomResource
 from evenkeel.kube.objects.cluster import Secret
 from evenkeel.kube.objects.stateful import Kafka, KafkaNodePool, KafkaTopic, RabbitmqCluster
@@ -30,14 +30,12 @@ MIN_IN_SYNC_REPLICAS_KEY = "min.insync.replicas"
 NO_VOLUME_MESSAGE = "has no persistent volume: its messages are lost with its pods"
 
 
-def _check_replication(
-    subject: Subject, settings: Mapping[str, tuple[str, str]], profile: Profile, expect: Expect
-) -> None:
+def _check_replication(subject: Subject, settings: Mapping[str, tuple[str, str]], expect: Expect) -> None:
     """Check Kafka's replication settings, given as (value, field path) by name. An empty value is the default, 1."""
     numbers = {name: integer(value, default=1) for name, (value, _) in settings.items()}
     for name, minimum in (
-        (REPLICATION_FACTOR_KEY, profile.lifecycle.min_replication),
-        (MIN_IN_SYNC_REPLICAS_KEY, profile.lifecycle.min_in_sync),
+        (REPLICATION_FACTOR_KEY, thresholds.MIN_REPLICATION),
+        (MIN_IN_SYNC_REPLICAS_KEY, thresholds.MIN_IN_SYNC),
     ):
         value, path = settings[name]
         message = f"{name} is {numbers[name]}, wanted {minimum}"
@@ -56,18 +54,18 @@ def check_strimzi(view: View, expect: Expect) -> None:
     for pool in view.list_objects(KafkaNodePool):
         pools[pool.namespace, pool.labels.get(STRIMZI_CLUSTER_LABEL, "")].append(pool)
     for kafka in view.list_objects(Kafka):
-        _check_brokers(kafka, pools[kafka.key], view.profile.lifecycle.min_quorum, expect)
+        _check_brokers(kafka, pools[kafka.key], thresholds.MIN_QUORUM, expect)
         config = mapping(kafka.spec, "kafka.config")
         settings = {
             name: (text(config.get(name)), f"spec.kafka.config[{name}]")
             for name in (REPLICATION_FACTOR_KEY, MIN_IN_SYNC_REPLICAS_KEY)
         }
-        _check_replication(kafka, settings, view.profile, expect)
+        _check_replication(kafka, settings, expect)
     for topic in view.list_objects(KafkaTopic):
         if integer(topic.spec, "replicas") > 0:  # absent or -1: the broker's default, checked above
-            members.check_spec_field(topic, "replicas", view.profile.lifecycle.min_replication, expect, role="replica")
+            members.check_spec_field(topic, "replicas", thresholds.MIN_REPLICATION, expect, role="replica")
         in_sync = mapping(topic.spec, "config").get(MIN_IN_SYNC_REPLICAS_KEY)
-        minimum = view.profile.lifecycle.min_in_sync
+        minimum = thresholds.MIN_IN_SYNC
         message = f"{MIN_IN_SYNC_REPLICAS_KEY} is {text(in_sync)}, wanted {minimum}"
         expect(
             topic,
@@ -107,9 +105,7 @@ def _check_storage(resource: CustomResource, field: str, expect: Expect) -> None
 def check_rabbitmq_clusters(view: View, expect: Expect) -> None:
     """Check RabbitmqCluster resources. The operator's defaults are pause_minority and a volume of 10 GiB."""
     for cluster in view.list_objects(RabbitmqCluster):
-        members.check_spec_field(
-            cluster, "replicas", view.profile.lifecycle.min_quorum, expect, default=1, needs_quorum=True
-        )
+        members.check_spec_field(cluster, "replicas", thresholds.MIN_QUORUM, expect, default=1, needs_quorum=True)
         mode = (
             setting(text(cluster.spec, "rabbitmq.additionalConfig"), "cluster_partition_handling")
             or SAFE_PARTITION_MODES[0]
@@ -146,7 +142,7 @@ def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
             roles = software.env("KAFKA_PROCESS_ROLES", "KAFKA_CFG_PROCESS_ROLES") or ""
             needs_quorum = product is not KAFKA or "controller" in roles
             role = "broker" if product is KAFKA else "member"
-            members.check_replicas(workload, profile.lifecycle.min_quorum, expect, role=role, needs_quorum=needs_quorum)
+            members.check_replicas(workload, thresholds.MIN_QUORUM, expect, role=role, needs_quorum=needs_quorum)
         persistent = has_persistent_mount(workload, software.container)
         expect(
             workload,
@@ -156,12 +152,12 @@ def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
             value=software.container.image,
         )
         if product is KAFKA:
-            _check_kafka(software, profile, expect)
+            _check_kafka(software, expect)
         elif product is RABBITMQ and workload.effective_replicas > 1:  # a single member has no partitions
             _check_rabbitmq(software, expect)
 
 
-def _check_kafka(software: Software, profile: Profile, expect: Expect) -> None:
+def _check_kafka(software: Software, expect: Expect) -> None:
     has_variables = any(v.name.startswith("KAFKA_") for v in software.container.env or ())
     if not has_variables and "broker" not in software.files and "listeners" not in software.files:
         expect.uncertain(software.workload, "Kafka's configuration was not found")
@@ -171,7 +167,7 @@ def _check_kafka(software: Software, profile: Profile, expect: Expect) -> None:
         variable = name.upper().replace(".", "_")
         value = software.env(f"KAFKA_{variable}", f"KAFKA_CFG_{variable}") or setting(software.files, name) or ""
         settings[name] = value, f"{software.path}.env[KAFKA_{variable}]"
-    _check_replication(software.workload, settings, profile, expect)
+    _check_replication(software.workload, settings, expect)
 
 
 def _check_rabbitmq(software: Software, expect: Expect) -> None:

@@ -377,8 +377,6 @@ class Corroboration(Section, frozen=True):
         ),
     )
     """The error ratios that must be below their thresholds again."""
-    patience_s: NonNegativeFloat = 10
-    """The seconds, in addition to two scrape intervals, to wait for Prometheus to show a recovery."""
 
 
 class Etcd(Section, frozen=True):
@@ -386,10 +384,6 @@ class Etcd(Section, frozen=True):
 
     max_applied_lag: NonNegativeInt = 1000
     """The number of Raft entries by which a member may lag in applying them."""
-    max_database_ratio: PositiveFloat = 0.8
-    """Share of the quota that the database may take."""
-    max_fragmentation: PositiveFloat = 0.5
-    """Share of the database file that may be unused."""
     max_fsync_p99_s: PositiveFloat = 0.010
     """The limit for the 99th percentile of WAL fsync duration, in seconds."""
     min_samples: NonNegativeInt = 1000
@@ -406,23 +400,15 @@ class Application(Section, frozen=True):
 
     start_allowance_s: NonNegativeFloat = 20
     """The soonest a liveness or startup probe may kill a container that is still starting."""
-    min_exec_period_s: NonNegativeFloat = 5
-    """The shortest period of an exec probe, which starts a process each time."""
     min_ready_s: NonNegativeFloat = 1
     """The minimum time that a pod must be Ready before a rollout counts it as available."""
     deregister_s: NonNegativeFloat = 1
     """How long a pod must keep serving after SIGTERM, until all proxies have removed its endpoint."""
-    drain_s: NonNegativeFloat = 5
-    """The time that a pod needs to finish open requests after `deregister_s`."""
     max_toleration_s: NonNegativeFloat | None = None
     """The longest time that pods may stay bound to a failed node. The default is the recovery objective."""
     max_at_ceiling_s: PositiveFloat = 900
     """The longest time that an autoscaler may stay at its maximum replica count."""
     max_restarts_per_day: PositiveFloat = 5
-    recent_s: PositiveFloat = 86_400
-    """Container crashes older than this are ignored."""
-    max_backoff_limit: NonNegativeInt = 10
-    """The highest allowed backoffLimit of a Job."""
     critical: tuple[str, ...] = ()
     """The critical workloads, as globs of namespace/name. If empty, those reachable from outside are critical."""
 
@@ -440,10 +426,6 @@ class Access(Section, frozen=True):
     """Globs of namespace/name: workloads that are gateways, beside those known by image."""
     gateway_policies: tuple[GatewayPolicy, ...] = get_args(GatewayPolicy)
     """The traffic policies that every route through a gateway must have."""
-    max_dns_s: PositiveFloat = 0.5
-    """The longest response time of cluster DNS, queried over TCP through the API server."""
-    min_registry_members: NonNegativeInt = 3
-    """The minimum member count of a service registry that needs a quorum."""
 
 
 class Mesh(Section, frozen=True):
@@ -453,10 +435,6 @@ class Mesh(Section, frozen=True):
     """The namespace that holds mesh-wide configuration."""
     mtls: Literal["mesh", "namespace"] = "mesh"
     """Where mutual TLS must be enforced: for the whole mesh, or by each namespace."""
-    requests_per_endpoint_s: PositiveFloat = 2
-    """The lowest request rate per endpoint and second, which decides how fast consecutive errors add up."""
-    max_retry_attempts: NonNegativeInt = 3
-    """The maximum number of retries that a route may make for one request."""
 
 
 class Serverless(Section, frozen=True):
@@ -473,32 +451,19 @@ class Lifecycle(Section, frozen=True):
     """Systems that must be there: without them their controls fail instead of not applying."""
     moving_revisions: tuple[str, ...] = ("", "HEAD", "main", "master", "trunk", "develop", "refs/heads/*")
     """Globs of mutable Git revisions, which deploy new content without anyone choosing it."""
-    min_hub_replicas: NonNegativeInt = 3
-    """The minimum replica count of the controllers of a multi-cluster hub."""
     approvals: tuple[str, ...] = ()
     """The applications whose deployment needs a manual approval, as globs of namespace/name."""
-    controller_cores: PositiveFloat = 0.5
-    """CPU that KubeVela's controller may use for up to `controller_applications`."""
-    controller_memory: PositiveFloat = 200e6
-    """The bytes of memory that KubeVela's controller may use for up to `controller_applications`."""
     controller_applications: PositiveFloat = 100
-    """The number of Applications that the controller's limits are for. With more, the limits grow in proportion."""
+    """The number of Applications for which KubeVela's controller may use half a core and 200 MB."""
     cluster_keys: tuple[str, ...] = ("*kubeconfig*",)
     """Globs of the names of Secrets that hold credentials for a whole cluster."""
     hot_reload: tuple[str, ...] = ()
     """Globs of namespace/name: ConfigMaps whose changes must arrive without a restart."""
     min_prometheus: NonNegativeInt = 2
-    min_alertmanagers: NonNegativeInt = 3
     alerts: tuple[AlertSubject, ...] = get_args(AlertSubject)
     """The subjects that need an alert. The etcd alert is not required if the control plane is hidden."""
     monitored: tuple[Component, ...] = get_args(Component)
     """Components that must be scraped; those of a hidden control plane are left out."""
-    min_quorum: NonNegativeInt = 3
-    """The minimum member count of a system that needs a quorum. The count must also be odd."""
-    min_replication: NonNegativeInt = 3
-    """The minimum number of replicas of each message."""
-    min_in_sync: NonNegativeInt = 2
-    """Copies that must exist before a message is acknowledged."""
     stuck_s: PositiveFloat = 600
     """The time after its deletion request at which an object that still exists counts as stuck."""
 
@@ -554,15 +519,9 @@ class Profile(Section, frozen=True):
 
     control_plane: Literal["visible", "hidden"] = "visible"
     """"hidden" if the provider manages the control plane, so that its nodes and pods are not visible."""
-    min_control_planes: NonNegativeInt = 3
-    min_api_servers: NonNegativeInt = 2
-    min_etcd_members: NonNegativeInt = 3
     min_workers: NonNegativeInt = 2
     min_zones: NonNegativeInt = 2
     min_replicas: NonNegativeInt = 2
-    min_endpoints: NonNegativeInt = 2
-    min_nodes_per_service: NonNegativeInt = 2
-    """Nodes that replicas must be spread over."""
 
     recovery_budget_s: PositiveFloat = 5.0
     """The default recovery objective: the longest allowed outage where `budgets` has no entry."""
@@ -579,18 +538,14 @@ class Profile(Section, frozen=True):
     """The number of days until the next test is due. The report shows the date."""
 
     max_lease_transitions_per_day: PositiveFloat = 12
-    abandoned_lease_s: PositiveFloat = 86_400
-    """The age after which an add-on's Lease counts as abandoned if its holder no longer exists."""
     access_detection_s: NonNegativeFloat = 0
     """The time that the access layer needs to stop sending traffic to a failed node."""
     balancer_failover_s: NonNegativeFloat = 4
     """The time until a standby load balancer of the API has the address. With VRRP, about four advertisements."""
-    max_webhook_timeout_s: PositiveFloat = 10
     tenants_have_node_pools: bool = False
     """Whether each namespace must be tied to nodes."""
     statements: Mapping[str, str] = {}
     """Attestations by control id: a person's statement of something that an audit cannot observe."""
-    min_certificate_days: PositiveFloat = 30
     etcd: Etcd = Etcd()
     application: Application = Application()
     access: Access = Access()

@@ -21,11 +21,12 @@ from evenkeel.audit.header import profile_header
 from evenkeel.base import profile
 from evenkeel.base.result.probe_summary import REACHABLE_ONLY
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.probes import health
+from evenkeel.chaos.clients.probes import health, user_probes
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import clients
 from evenkeel.chaos.experiment.run import run
+from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.objects.pod import PodTemplate
@@ -111,6 +112,16 @@ def test_clients_whose_log_stalls_during_an_outage_do_not_end_the_observation(
     assert result.injected, result.reason
     assert result.healed, result.reason
     assert parse_timestamp(result.healed) - parse_timestamp(result.injected) > 5
+
+
+def test_a_probe_names_its_grpc_service_and_the_name_in_its_certificate(api: FakeApi, settings: Settings) -> None:
+    create_service(api, "web", ports=[{"port": 50051}])
+    probes = {"type": "grpc", "grpc_service": "shop.Cart"}, {"url": "https://127.0.0.1/", "server_name": "shop.example"}
+    chosen, fault = runner.find_experiment("pod-kill")
+    opened = preparation.open_run(chosen, with_probes(settings, *probes), fault)
+    targets = user_probes.from_profile(opened.context, opened.profile)
+    assert [target.url.rpartition(":")[2] for target in targets.inside] == ["50051/shop.Cart"]
+    assert [target.tls.server_name for target in targets.outside] == ["shop.example"]
 
 
 def test_a_grpc_readiness_probe_is_used_by_default_and_shows_only_reachability(

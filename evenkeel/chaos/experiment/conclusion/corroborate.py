@@ -32,6 +32,7 @@ logger = logging.getLogger("evenkeel.experiments")
 
 RECOVERY_CHECK = "prometheus-recovery"
 AGREEMENT_CHECK = "prometheus-agrees"
+SCRAPE_MARGIN_S = 10.0  # beyond two scrape intervals, for Prometheus to show a recovery
 MAX_SCRAPE_WAIT_S = 75.0  # the longest wait for scrapes after the recovery; enough for a 30 s scrape interval
 
 
@@ -157,7 +158,7 @@ def _query(run: ExperimentRun, measurement: Measurement, prometheus: Prometheus)
         problem = reliability.clock_problem(first, clock, clock_step_s) or reliability.target_problem(
             period.up_series, nodes
         )
-        timed_out = time.monotonic() - started > min(2 * interval_s + rules.patience_s, MAX_SCRAPE_WAIT_S)
+        timed_out = time.monotonic() - started > min(2 * interval_s + SCRAPE_MARGIN_S, MAX_SCRAPE_WAIT_S)
         sample_problem = reliability.sample_problem(period)
         if problem or (sample_problem and timed_out):
             raise UnusableMetricsError(

@@ -26,6 +26,11 @@ objects:
     trafficPolicy: {outlierDetection: {maxEjectionPercent: 50}}
 
 cases:
+  passes-circuit-breaking-is-not-required:
+    change:
+      DestinationRule shop/web: null
+    settings: {access: {gateway_policies: [authentication, rate-limit, timeout, retry]}}
+
   passes-nginx: {}
 
   passes-envoy-gateway:

@@ -5,6 +5,9 @@ objects:
   spec: {template: {spec: {containerConcurrency: 50, containers: [{image: registry.example/hello:1}]}}}
 
 cases:
+  passes-may-scale-to-zero:
+    settings: {serverless: {scale_to_zero: [shop/hello]}}
+
   passes-by-the-clusters-default:
     add:
     - apiVersion: v1

@@ -18,6 +18,12 @@ objects:
   spec: {selector: {app: web}, ports: [{port: 80, targetPort: http}]}
 
 cases:
+  fails-slow-load-balancer:
+    change:
+      Deployment shop/web spec.template.spec.containers[0].args: [netexec, --delay-shutdown=5]
+    settings: {application: {deregister_s: 15}}
+    finds: Deployment shop/web 15
+
   passes-flag:
     change:
       Deployment shop/web spec.template.spec.containers[0].args: [netexec, --delay-shutdown=5]

@@ -9,6 +9,10 @@ objects:
     syncPolicy: {automated: {prune: true, selfHeal: true}}
 
 cases:
+  fails-a-tag-that-the-team-moves:
+    settings: {lifecycle: {moving_revisions: [v1.*]}}
+    finds: Application argocd/web targetRevision
+
   passes-fixed: {}
 
   # The default is five retries, and a chart version may start with v

@@ -16,6 +16,12 @@ objects:
   subjects: [{kind: ServiceAccount, name: web, namespace: shop}]
 
 cases:
+  fails-cluster-key-with-a-name-of-the-policy:
+    add:
+    - {apiVersion: v1, kind: Secret, metadata: {name: fleet-admin, namespace: shop}}
+    settings: {lifecycle: {cluster_keys: [fleet-*]}}
+    finds: Secret shop/fleet-admin
+
   passes-nobody-uses-the-account: {}
 
   passes-built-in-role:

@@ -46,6 +46,10 @@ objects:
   status: {phase: Running, conditions: [{type: Ready, status: "True"}]}
 
 cases:
+  fails-slow-access-layer:
+    settings: {access_detection_s: 10}
+    finds: [kube-controller-manager-master-1 13.5, replaced]
+
   passes-within: {}
 
   passes-lab:

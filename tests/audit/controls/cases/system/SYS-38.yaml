@@ -20,6 +20,10 @@ objects:
   spec: {}
 
 cases:
+  fails-not-tied-to-a-node-pool:
+    settings: {tenants_have_node_pools: true}
+    finds: Deployment shop/web nodeSelector
+
   passes-both: {}
 
   fails-no-limits:

@@ -15,6 +15,11 @@ objects:
   spec: {mtls: {mode: STRICT}}
 
 cases:
+  passes-another-root-namespace:
+    change:
+      PeerAuthentication istio-system/default metadata.namespace: mesh
+    settings: {mesh: {root_namespace: mesh}}
+
   passes-mesh-wide:
     add:
     - apiVersion: security.istio.io/v1

@@ -32,6 +32,11 @@ objects:
   status: {lastSuccessfulTime: "2026-01-11T03:00:10Z"}
 
 cases:
+  fails-hourly-backups-are-required:
+    taken: 2026-01-11T12:00:00+00:00
+    settings: {etcd: {max_backup_age_h: 1}}
+    finds: CronJob kube-system/nightly
+
   passes-last-night:
     taken: 2026-01-11T12:00:00+00:00
 
