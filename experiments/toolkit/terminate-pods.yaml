@@ -23,7 +23,7 @@ method:  # Evenkeel chooses the victim, checks its blast radius, records the rol
       type: python
       module: chaosk8s.pod.actions
       func: terminate_pods
-      arguments: {ns: '${app_namespace}', label_selector: '${app_selector}', name_pattern: '${pod_pattern}'}
+      arguments: {ns: '${app_namespace}', name_pattern: '${pod_pattern}'}
 extensions:
   - name: evenkeel
     arguments: {fault: F-60, target: one}

@@ -85,7 +85,7 @@ def test_the_watchdog_rolls_a_killed_run_back_with_the_teams_rights(lab: Lab, co
 
     def is_applied() -> bool:
         assert run.poll() is None, "the run ended before it applied the bad revision"
-        return TAG_ANNOTATION in (context.deployment().spec.template.metadata.annotations or {})
+        return TAG_ANNOTATION in (context.workload().spec.template.metadata.annotations or {})
 
     with subprocess.Popen([*command, "--fault", "rolling-update", "--target=bad"]) as run:
         try:

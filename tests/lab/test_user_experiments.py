@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos.context.application import parse
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.experiment import runner
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
@@ -47,4 +47,4 @@ def test_the_action_is_measured_verified_and_rolled_back(
     assert not [node.name for node in context.nodes() if node.spec.unschedulable]
     assert {"app", "api-write"} <= {target.name for target in result.targets if target.requests}
     assert context.health_problems() == []
-    assert context.deployment().spec.replicas == 4
+    assert desired_replicas(context.workload()) == 4

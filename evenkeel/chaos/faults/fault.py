@@ -7,10 +7,11 @@ direct subclass of `Fault`. Faults share behavior by listing the same observers,
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
+from evenkeel.chaos.context.aim import Aim
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.experiment import Action, Experiment
@@ -36,6 +37,16 @@ class Timing:
     verify_timeout_s: float = 30.0  # for the evidence to show the injection
 
 
+@dataclass(frozen=True)
+class Persistence:
+    """How to tell that a fault is still in place. A block can't pass if its fault has ended before the rollback."""
+
+    is_in_place: Callable[[ExperimentContext, Victim], bool] | None = None
+    """A function for a fault whose proof a recovery can change. Without one, `verify` must still succeed."""
+    ends_by_itself: Callable[[ExperimentContext, Victim], bool] = lambda context, victim: False
+    """A function that says whether an early end is by design. The fault then runs only as an experiment."""
+
+
 class Fault(ABC):
     """One kind of failure that can be injected into a cluster. A fault is stateless: its state is in the `Victim`.
 
@@ -50,12 +61,20 @@ class Fault(ABC):
     """The targets that test the application. A victim of these that has none of its Ready pods is refused."""
     control_plane_targets: Collection[str] = ()
     """The targets that test the control plane. Only for these is the Kubernetes API probed at the full rate."""
+    aims: Collection[type[Aim]] = ()
+    """The kinds of object at which the fault can be aimed. `select` must then return what `context.on` names."""
+    choosing_targets: Collection[str] = ()
+    """The targets that choose a victim by its role, so that a test can't also name one."""
+    retried_targets: ClassVar[Mapping[str, Callable[[ExperimentContext, Victim], Evidence]]] = {}
+    """The targets that the cluster holds up until a test lets them go on, each with the attempt that is repeated from
+    `inject` until the rollback. Its result is added to the evidence."""
 
     requirements: Requirements = Requirements()
     disruption: Disruption = Disruption()
     timing: Timing = Timing()
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()
+    persistence: Persistence | None = None  # None for an event, such as a kill, as opposed to a state
     toolkit_action: Action | None = None  # the method of the fault's file, if that is not a call of Evenkeel
 
     @abstractmethod

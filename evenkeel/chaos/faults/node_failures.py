@@ -10,11 +10,12 @@ from collections.abc import Callable, Sequence
 import msgspec
 
 from evenkeel.base.timing.waiting import attempts, run_concurrently
+from evenkeel.chaos.context.aim import NamedNode, NamedZone
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, replacements
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault import Evidence, all_changed
+from evenkeel.chaos.faults.fault import Evidence, Persistence, all_changed
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.blast_radius import Footprint
@@ -41,6 +42,31 @@ def busiest_worker(context: ExperimentContext) -> Victim:
         raise NoVictimError(f"no worker runs a Ready pod of {context.app}; name another application with --app")
     node = min(pod_counts, key=lambda node: (-pod_counts[node], node))
     return with_lost_replica_count(context, Victim("Node", node, nodes=(node,)))
+
+
+def chosen_node(context: ExperimentContext) -> Victim:
+    """Return the node at which the fault is aimed, or else the `busiest_worker`."""
+    if isinstance(context.on, NamedNode):
+        return with_lost_replica_count(context, Victim("Node", context.on.name, nodes=(context.on.name,)))
+    return busiest_worker(context)
+
+
+def failing_node(context: ExperimentContext) -> Victim:
+    """Return the `chosen_node` with the components whose leaders fail with it."""
+    victim = chosen_node(context)
+    led = elections.components_led_from(context, victim.node) if context.on is not None else ()
+    return msgspec.structs.replace(victim, leader_of=tuple(led))
+
+
+def named_with_leaders(context: ExperimentContext, on: NamedNode | NamedZone, kind: str) -> Victim:
+    """Return the victim for a named node or zone, with its role in etcd. Raises `EtcdUnavailableError`."""
+    victim = nodes_with_leaders(context, on.nodes(context.cluster), etcd.leadership(context).leader, kind, on.name)
+    return with_lost_replica_count(context, victim)
+
+
+def is_control_plane(context: ExperimentContext, name: str) -> bool:
+    """Return whether the node with this name belongs to the control plane. Raises `RestError`."""
+    return any(node.control_plane for node in context.nodes() if node.name == name)
 
 
 def nodes_with_leaders(
@@ -78,7 +104,7 @@ def with_lost_replica_count(context: ExperimentContext, victim: Victim) -> Victi
     """
     ready = [pod for pod in context.app_pods() if pod.ready]
     count = sum(pod.spec.node_name in victim.nodes for pod in ready)
-    share = f"runs {count} of {len(ready)} Ready pods of {context.app}"
+    share = f"runs {count} of {len(ready)} Ready pods of {context.app}" if context.app else ""
     return msgspec.structs.replace(victim, replicas=count, reason=", ".join(filter(None, (victim.reason, share))))
 
 
@@ -100,6 +126,14 @@ SOAK_SAFE_NODE_DISRUPTION = dataclasses.replace(NODE_DISRUPTION, soak_safe=True)
 def boot_ids(context: ExperimentContext, victim: Victim) -> Evidence:
     """Return the kernel's boot id for each of the victim's nodes, or "off"."""
     return {f"boot id of {node}": context.cluster.boot_id(node) or "off" for node in victim.nodes}
+
+
+def are_off(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether each of the victim's machines is off, or has left the cluster."""
+    return all(not context.cluster.boot_id(node) or context.cluster.is_gone(node) for node in victim.nodes)
+
+
+POWERED_OFF = Persistence(are_off, ends_by_itself=lambda context, victim: not context.cluster.can_keep_nodes_off)
 
 
 def have_rebooted(before: Evidence, after: Evidence) -> bool:

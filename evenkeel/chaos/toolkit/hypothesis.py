@@ -13,9 +13,8 @@ from typing import Any
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.experiment import NODE_PROBE
-from evenkeel.chaos.faults.toolkit.shipped import format_selector
+from evenkeel.chaos.faults.toolkit.shipped import application_variables
 from evenkeel.kube import official_client
-from evenkeel.kube.objects.pod import LabelSelector
 from evenkeel.kube.rest import Rest
 
 
@@ -35,10 +34,7 @@ def targeting(settings: Settings, hypothesis: dict[str, Any], configuration: dic
     cluster = settings.open_cluster()
     rest = Rest.for_cluster(cluster)
     target = application.resolve(rest, settings.applications[0])
-    spec = application.workload(rest, target).spec
-    configuration["app_namespace"] = target.namespace
-    configuration["app_selector"] = format_selector(spec.selector or LabelSelector())
-    configuration["app_replicas"] = 1 if spec.replicas is None else spec.replicas
+    configuration.update(application_variables(target.namespace, application.workload(rest, target)))
     if cluster.confined_to:
         hypothesis["probes"] = [probe for probe in hypothesis["probes"] if probe["name"] != NODE_PROBE]
     with official_client.use_cluster(cluster):

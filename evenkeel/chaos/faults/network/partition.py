@@ -9,10 +9,11 @@ from collections.abc import Mapping
 
 import msgspec
 
+from evenkeel.chaos.context.aim import NamedNode, NamedZone
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import SingleLeader
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
@@ -22,6 +23,13 @@ from evenkeel.kube.clusters.cluster import Capability, Cluster, Direction
 
 LINK_VICTIM_KIND = "Link"  # the kind of victim for one node whose network link goes down
 DIRECTION_BY_VICTIM_KIND: Mapping[str, Direction] = {"Network": Direction.BOTH, "Inbound": Direction.IN}
+
+
+def is_partitioned(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether the victim's nodes are still cut off."""
+    if victim.kind == LINK_VICTIM_KIND:
+        return not context.cluster.link_is_up(victim.node)
+    return context.cluster.dropped_packets() > 0
 
 
 class Partition(Fault):
@@ -42,6 +50,8 @@ class Partition(Fault):
     }
     application_targets = ("worker",)
     control_plane_targets = ("leader", "minority-master", "halves", "one-way")
+    aims = (NamedNode, NamedZone)
+    choosing_targets = ("leader", "minority-master")
     requirements = Requirements(
         capabilities={Capability.NODE_LINK, Capability.PARTITION}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )
@@ -49,16 +59,23 @@ class Partition(Fault):
     timing = Timing(observe_s=(8, 120), healthy_within_s=60, settle_s=12)
     observers = (Steps(node_failures.failure_steps), Until(node_failures.all_nodes_became_not_ready))
     checks = (SingleLeader(),)
+    persistence = Persistence(is_partitioned)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        if target == "worker":
-            return msgspec.structs.replace(node_failures.busiest_worker(context), kind=LINK_VICTIM_KIND)
+        on = context.on
+        kind = "Inbound" if target == "one-way" else "Network"
+        if target == "worker" and not isinstance(on, NamedZone):
+            return msgspec.structs.replace(node_failures.failing_node(context), kind=LINK_VICTIM_KIND)
+        if isinstance(on, NamedNode) and target == "halves":
+            raise NoVictimError(f"the target halves cuts off a zone, not {on}; name a zone, or leave out the target")
+        if isinstance(on, NamedNode | NamedZone):
+            return node_failures.named_with_leaders(context, on, kind)
         node = node_failures.control_plane_node(context, leads_etcd=target != "minority-master")
         if target == "halves":
             return node_failures.nodes_with_leaders(
                 context, _nodes_in_zone_of(context, node.name), node.name, "Network"
             )
-        return msgspec.structs.replace(node, kind="Inbound" if target == "one-way" else "Network")
+        return msgspec.structs.replace(node, kind=kind)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         if victim.kind == LINK_VICTIM_KIND:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from itertools import chain
 
+from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.disruption import Disruption
@@ -41,6 +42,7 @@ class DrainNode(Fault):
     title = "drain a worker with Chaos Toolkit"
     targets = {"worker": "a worker that runs the application, and whose pods can be evicted at once"}
     application_targets = tuple(targets)
+    aims = (NamedNode,)
     requirements = Requirements(permissions=(*NodeDrain.requirements.permissions, Permission("get", "pods")))
     disruption = Disruption(
         safeguards=(node_failures.require_spare_nodes, require_drainable, require_evictable_at_once),
@@ -49,11 +51,14 @@ class DrainNode(Fault):
     timing = Timing(healthy_within_s=240)
     observers = (Steps(node_failures.untimed_failure_steps),)
     checks = (Ending(shipped.finish),)
+    persistence = NodeDrain.persistence
     toolkit_action = Action(
         "chaosk8s.node.actions", "drain_nodes", {"name": "${node}", "delete_pods_with_local_storage": True}
     )
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
+        if context.on is not None:
+            return shipped.tagged(node_failures.chosen_node(context))
         busiest = node_failures.busiest_worker(context)
         hosts = {pod.spec.node_name for pod in app_pods.ready_pods(context)}
         workers = [node.name for node in context.nodes() if node.name in hosts and not node.control_plane]

@@ -8,7 +8,7 @@ from evenkeel.chaos.context.application import DEPLOYMENT, STATEFUL_SET, api_pat
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.experiment import Action
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import Ending
 from evenkeel.chaos.faults.files.custom import ScaledWorkload
 from evenkeel.chaos.faults.pods import app_pods
@@ -71,12 +71,14 @@ class ScaleDown(Fault):
     disruption = Disruption(safeguards=(require_spare_replica,), footprints=any_one_pod)
     timing = Timing(verify_timeout_s=120)
     checks = (Ending(shipped.finish),)
+    persistence = Persistence(lambda context, victim: desired_replicas(context.workload()) < victim.scaled_from)
     toolkit_action = _ACTIONS[DEPLOYMENT]
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         app = context.applications[0]
         reason = f"one of {len(app_pods.ready_pods(context))} Ready pods"
-        return shipped.tagged(Victim(app.kind, app.name, app.namespace, reason=reason))
+        replicas = desired_replicas(context.workload())
+        return shipped.tagged(Victim(app.kind, app.name, app.namespace, reason=reason, scaled_from=replicas))
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         replicas = desired_replicas(context.workload()) - 1
@@ -95,6 +97,5 @@ class ScaleDown(Fault):
         return has_ended and all(after[key] < before[key] for key in ("replicas", "pods"))
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
-        replicas = desired_replicas(context.workload())
-        before = ScaledWorkload(f"{victim.kind.lower()}s", victim.namespace, victim.name, replicas)
+        before = ScaledWorkload(f"{victim.kind.lower()}s", victim.namespace, victim.name, victim.scaled_from)
         return shipped.undo(context, victim, scaled=[before])

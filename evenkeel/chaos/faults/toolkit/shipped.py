@@ -10,6 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.application import Workload
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.faults import experiment_file
 from evenkeel.chaos.faults.experiment import Action
@@ -49,15 +50,12 @@ def start(
     del document["controls"]  # it is for `chaos run`, which has no guard yet
     if action is not None:
         document["method"][0]["provider"] |= {"module": action.module, "func": action.function}
-    workload = context.workload()
-    document["configuration"] = {
-        "app_namespace": context.app_namespace,
-        "app_selector": format_selector(workload.spec.selector or LabelSelector()),
-        "app_replicas": desired_replicas(workload),
-        **variables,
-    }
-    if _is_left_to_others(context):
+    document["configuration"] = {"app_namespace": victim.namespace}
+    if _has_steady_state(context):
+        document["configuration"] = application_variables(context.app_namespace, context.workload())
+    else:
         del document["steady-state-hypothesis"]
+    document["configuration"] |= variables
     source, pending = experiment_file.relative_path(fault), execution.pending_path_of(victim.tag)
     if failures := execution.start(document, source, context.cluster, pending, context.checkpoint):
         raise ClusterError("; ".join(failures))
@@ -68,15 +66,24 @@ def finish(context: ExperimentContext, victim: Victim) -> Check:
     for _ in attempts(REPLACEMENT_TIMEOUT_S, every_s=0.5):
         context.checkpoint()
         with suppress(RestError):  # the probe reports an error that lasts
-            ready = sum(pod.ready for pod in context.app_pods())
-            if _is_left_to_others(context) or ready >= desired_replicas(context.workload()):
+            if not _has_steady_state(context) or _has_its_replicas(context):
                 break
     return execution.finish(execution.pending_path_of(victim.tag), context.checkpoint)
 
 
-def _is_left_to_others(context: ExperimentContext) -> bool:
-    """Within another fault the application has no steady state. The enclosing block waits for its health."""
-    return context.is_hit_by_others(context.applications[0])
+def _has_its_replicas(context: ExperimentContext) -> bool:
+    return sum(pod.ready for pod in context.app_pods()) >= desired_replicas(context.workload())
+
+
+def _has_steady_state(context: ExperimentContext) -> bool:
+    """Return whether there is an application whose pods a selector finds, and that no other fault keeps unhealthy."""
+    return any(not (app.is_known_by_pods or context.is_hit_by_others(app)) for app in context.applications[:1])
+
+
+def application_variables(namespace: str, workload: Workload) -> dict[str, object]:
+    """Return the variables of a shipped file's hypothesis."""
+    selector = format_selector(workload.spec.selector or LabelSelector())
+    return {"app_namespace": namespace, "app_selector": selector, "app_replicas": desired_replicas(workload)}
 
 
 def undo(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from evenkeel.chaos.context.aim import NamedPod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_deletion, replacements
 from evenkeel.chaos.faults.disruption import Disruption
@@ -28,6 +29,7 @@ class TerminatePods(Fault):
     title = "terminate a pod with Chaos Toolkit"
     targets = {"one": "one Ready pod"}
     application_targets = tuple(targets)
+    aims = (NamedPod,)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
     disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,))
     timing = Timing(verify_timeout_s=120)
@@ -36,7 +38,7 @@ class TerminatePods(Fault):
     toolkit_action = Action(
         "chaosk8s.pod.actions",
         "terminate_pods",
-        {"ns": "${app_namespace}", "label_selector": "${app_selector}", "name_pattern": "${pod_pattern}"},
+        {"ns": "${app_namespace}", "name_pattern": "${pod_pattern}"},
     )
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
