@@ -101,8 +101,7 @@ OPTIONS = {
     "locustfile": Option("Your own locustfile, whose requests are measured during each disruption.", "FILE"),
     "locust_host": Option("Host for the locustfile; default: its own, or else that of --app-url.", "URL"),
     "locust_users": Option("Users of the locustfile; default: as in the policy, 20.", "N", 0),
-    "locust_spawn_rate": Option("Users that start per second; default: as in the policy, 10.", "N", 0.0),
     "timings": Option("Timings of a new lab.", choices=("fast", "default")),
 }
 """The options by name. `config.getoption` knows each as `evenkeel_<name>`."""
-LOCUST_OPTIONS = ("locustfile", "locust_host", "locust_users", "locust_spawn_rate")
+LOCUST_OPTIONS = ("locustfile", "locust_host", "locust_users")

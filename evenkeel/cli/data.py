@@ -15,14 +15,14 @@ from evenkeel.cli.disruption import exit_for_verdicts
 from evenkeel.cli.output import exit_on_error, print_result, print_stderr
 
 
-def watch_writes(data: str, seconds: float, rate: float, clients: int, directory: Path, output: str) -> None:
+def watch_writes(data: str, seconds: float, rate: float, directory: Path, output: str) -> None:
     """Write to the URL `data` for a while, read everything back, remove what was written, and evaluate the history."""
     from evenkeel.chaos.clients.data import readback
     from evenkeel.chaos.clients.data.history import HistoryError
     from evenkeel.chaos.clients.data.system import DataError, display_url
     from evenkeel.chaos.clients.data.writer import Writer
 
-    writer = Writer(data, directory, rate, clients)
+    writer = Writer(data, directory, rate)
     try:
         with exit_on_error(DataError, HistoryError, OSError):
             writer.start()

@@ -19,8 +19,8 @@ PANELS = {
     "Measure without injecting": "--watch --during --probe-pods",
     "Test under load": "--load --variant --load-peak --load-base --load-path",
     "Application": "--app --app-url --app-header --app-ca --app-expect --app-rate",
-    "Your own traffic": "--locustfile --locust-host --locust-users --locust-spawn-rate",
-    "Acknowledged writes": "--data --data-rate --data-clients",
+    "Your own traffic": "--locustfile --locust-host --locust-users",
+    "Acknowledged writes": "--data --data-rate",
     "Monitoring": "--prometheus-url --grafana-url",
 }
 """The options in each panel, in order. All others are in the first panel, "Options"."""

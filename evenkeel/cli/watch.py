@@ -47,9 +47,6 @@ def observe(
     ] = False,
     data: str = "",
     data_rate: float = 100.0,
-    data_clients: Annotated[
-        int, typer.Option(min=1, max=256, metavar="N", help="Concurrent writers, with --watch.")
-    ] = 4,
     output: options.Output = "text",
     *,
     settings: Settings,
@@ -71,7 +68,7 @@ def observe(
                 "--data, or $EVENKEEL_DATA, observes only that store, and only with --watch; "
                 "observe the cluster's services in a second run without it"
             )
-        watch_writes(data, seconds, data_rate, data_clients, settings.samples_directory(), output)
+        watch_writes(data, seconds, data_rate, settings.samples_directory(), output)
         return
     if not service and any(getattr(settings, name) for name in _PROBE_OPTIONS):
         exit_with_error("--app-url and its options need one service; define requests under `probes` in the policy")
