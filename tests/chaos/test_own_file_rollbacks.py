@@ -106,7 +106,6 @@ def test_a_rollback_that_keeps_failing_stays_pending_and_shows_no_secret(setting
     [
         (hypothesis(shell("exit 1"), 1), False),
         ({"method": [shell("exit 1")]}, True),
-        ({"method": [process("true", None)]}, True),
         ({"rollbacks": [shell("exit 1") | {"tolerance": [0, 1]}]}, False),
     ],
 )
@@ -114,6 +113,12 @@ def test_what_chaos_toolkit_overlooks_is_a_failure(
     settings: Settings, tmp_path: Path, sections: Step, fails: bool
 ) -> None:
     assert execute(settings, tmp_path, sections).verdict == ("fail" if fails else "pass")
+
+
+def test_an_aborted_method_is_rolled_back_and_is_no_fault(settings: Settings, tmp_path: Path) -> None:
+    with pytest.raises(ClusterError):
+        execute(settings, tmp_path, {"method": [process("true", None)], "rollbacks": [shell(f"touch {tmp_path}/ran")]})
+    assert (tmp_path / "ran").exists()
 
 
 def test_a_missing_function_of_a_rollback_is_found_before_the_method(settings: Settings, tmp_path: Path) -> None:
