@@ -179,3 +179,10 @@ def test_a_stateful_set_is_scaled_down_only_if_it_keeps_its_volumes(
     api.objects[WEB.replace("deployments", "statefulsets")] = manifest
     plan = runner.plan("scale-down", replace(settings, app="statefulset/reference/web"))
     assert (not plan.not_applicable, not plan.refusals) == (applies, applies)
+
+
+def test_a_measured_experiment_has_the_result_of_the_hypothesis(settings: Settings) -> None:
+    result = runner.run("terminate-pods", settings)
+    assert result.proof.proven, result.reason
+    assert [check.verdict for check in result.checks if check.name == "chaos-toolkit"] == ["pass"]
+    assert "replacement-ready" in [phase.event for phase in result.phases]

@@ -45,7 +45,7 @@ def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:
     if activity.function == "terminate_pods":
         return _uids(pods) if reach.max_pods > 0 else {}
     names = sorted(f"{pod.name} {pod.metadata.uid[:8]}" for pod in pods)
-    return {f"pods of {footprint.namespace}/{arguments['name']}": ", ".join(names) or "none"}
+    return {f"pods of {reach.namespace}/{arguments['name']}": ", ".join(names) or "none"}
 
 
 def _unbounded(context: ExperimentContext, activity: Activity, before: Evidence) -> dict[str, str]:
