@@ -101,7 +101,8 @@ class Chaos:
         Blocks nest. Their blast radii are combined, and the outer one waits for the health of what both have hit.
 
         Args:
-            name: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
+            name: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file, relative to the
+                test's file. Its hypothesis and method run before the block, and its hypothesis and rollbacks after it.
             app: The application, as [KIND/]NAMESPACE/NAME. The default is the owner of the pod that `on` names, or else
                 that of `--app`. A fault on a named node or zone, or on the control plane, needs none.
             on: The victim: "pod/NAME", "pod/NAMESPACE/NAME", "node/NAME" or "zone/NAME". A pod's namespace defaults to
@@ -116,6 +117,7 @@ class Chaos:
             ValueError: `on` is malformed, or the fault or its target can't be aimed at it.
         """
         __tracebackhide__ = True
+        name = self._located(name)
         settings = self._settings_with(edges=edges, must_survive=probes, **self._aim(name, on, app, target))
         if app is None and not probes and not self._run_names_app():
             settings = aiming.without_unneeded_application(name, target, settings)
@@ -295,7 +297,7 @@ class Chaos:
         support all fail the test. Omitted arguments come from pytest's options, and then from the policy.
 
         Args:
-            fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
+            fault: A name or id from `evenkeel explain faults`, or a Chaos Toolkit file, relative to the test's file.
             app: The application, as [KIND/]NAMESPACE/NAME. Only that of `--app` gets the run's URL and traffic.
             on: The victim, as for `fault`. A worker or zone must run a pod of the application.
             target: One of the fault's targets. A zone outage hits the zone with most of the application's pods.
@@ -314,6 +316,7 @@ class Chaos:
         if max_outage_s is not None and not 0 <= max_outage_s < math.inf:
             raise ValueError(f"max_outage_s={max_outage_s} is not a limit: give a finite number of seconds, at least 0")
         self._before_fault()
+        fault = self._located(fault)
         arguments = {
             **self._aim(fault, on, app, target),
             "edges": edges,
@@ -380,6 +383,9 @@ class Chaos:
             pytest.fail(f"{headline}\n{result_text(result)}", pytrace=False)
         self._request.node.add_report_section("call", "evenkeel", result_text(result))
         return Outcome(result)
+
+    def _located(self, fault: str) -> str:
+        return str(self._request.path.parent / fault) if runner.names_file(fault) else fault
 
     def _aim(self, name: str, on: str | None, app: str | None, target: str) -> dict[str, Any]:
         __tracebackhide__ = True

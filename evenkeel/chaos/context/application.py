@@ -89,7 +89,10 @@ def fault_permissions(declared: Iterable[Permission], applications: Sequence[App
         equivalents = {"deployments": _api_kind(first.kind).plural, "replicasets": "controllerrevisions"}
         needed = [replace(each, resource=equivalents.get(each.resource, each.resource)) for each in needed]
         needed += allow("delete", "pods", "", namespace) if first.kind == STATEFUL_SET else ()
-    if Permission("patch", "deployments", "apps", namespace) in needed:
+    patch = Permission("patch", "deployments", "apps", namespace)
+    if first.kind == STATEFUL_SET and patch in needed:
+        needed[needed.index(patch)] = replace(patch, resource="statefulsets")
+    if patch in needed:
         kinds = [_api_kind(app.kind) for app in applications if app.is_custom and app.kind in ROLLOUT_KINDS]
         needed += [Permission("patch", kind.plural, kind.group, namespace) for kind in kinds]
     return needed

@@ -14,7 +14,7 @@ from typing import Any, ClassVar
 from evenkeel.chaos.context.aim import Aim
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.faults.experiment import Action, Experiment
 from evenkeel.chaos.faults.fault_checks import FaultCheck
 from evenkeel.chaos.faults.observers import FaultObserver
 from evenkeel.chaos.faults.requirements import Requirements
@@ -92,6 +92,7 @@ class Fault(ABC):
     finish: Callable[[ExperimentContext, Victim, BlockEnd], None] | None = None
     """A function that completes the proof at the end of the block, while stop conditions still apply. It raises
     `UnprovenError` if there is none, and `ClusterError` if the fault does not end in time."""
+    toolkit_action: Action | None = None  # the method of the fault's file, if that is not a call of Evenkeel
 
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -11,19 +11,11 @@ from contextlib import contextmanager
 from typing import Any
 
 from evenkeel.chaos.context import application
-from evenkeel.chaos.context.experiment_context import desired_replicas
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.experiment import NODE_PROBE
+from evenkeel.chaos.faults.toolkit.shipped import application_variables
 from evenkeel.kube import official_client
-from evenkeel.kube.objects.pod import LabelSelector
 from evenkeel.kube.rest import Rest
-
-_EXPRESSIONS = {
-    "In": "{key} in ({values})",
-    "NotIn": "{key} notin ({values})",
-    "Exists": "{key}",
-    "DoesNotExist": "!{key}",
-}
 
 
 @contextmanager
@@ -42,24 +34,8 @@ def targeting(settings: Settings, hypothesis: dict[str, Any], configuration: dic
     cluster = settings.open_cluster()
     rest = Rest.for_cluster(cluster)
     target = application.resolve(rest, settings.applications[0])
-    workload = application.workload(rest, target)
-    configuration["app_namespace"] = target.namespace
-    configuration["app_selector"] = format_selector(workload.spec.selector or LabelSelector())
-    configuration["app_replicas"] = desired_replicas(workload)
+    configuration.update(application_variables(target.namespace, application.workload(rest, target)))
     if cluster.confined_to:
         hypothesis["probes"] = [probe for probe in hypothesis["probes"] if probe["name"] != NODE_PROBE]
     with official_client.use_cluster(cluster):
         yield
-
-
-def format_selector(selector: LabelSelector) -> str:
-    """Return a label selector in the syntax of `kubectl --selector`.
-
-    Source: Kubernetes documentation, "Labels and Selectors".
-    """
-    labels = [f"{key}={value}" for key, value in (selector.match_labels or {}).items()]
-    expressions = [
-        _EXPRESSIONS[requirement.operator].format(key=requirement.key, values=",".join(requirement.values or ()))
-        for requirement in selector.match_expressions or ()
-    ]
-    return ",".join([*labels, *expressions])
