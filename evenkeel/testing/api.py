@@ -206,8 +206,8 @@ class Chaos:
         functions share one event loop, which is not the test's, so they must open their connections themselves.
 
         Args:
-            call: A plain or async function. It fails by raising an exception or returning False. Any other value is a
-                success, even a response with status 500.
+            call: A plain or async function. It fails by raising an exception, or by returning False, an HTTP response
+                with a status of 400 or more, or a process that has failed. Any other value is a success.
             rate: The calls a second. There are fewer while a call takes longer than the interval.
             timeout_s: The seconds after which a call has failed, whether or not it returns.
             name: Its name in messages and reports. The default is the function's.
@@ -333,8 +333,8 @@ class Chaos:
 
         This is `assert_survives` for controls. The application's tier decides whether it must survive the fault. Each
         missed objective and failed check becomes a finding, and a fault without a verdict makes the control `unknown`;
-        the control goes on in both cases. A fault that the cluster does not support ends it as not applicable. Any
-        other test fails unless the verdict is `pass`.
+        the control goes on in both cases. A fault that the cluster does not support ends it as not applicable. In any
+        other test, it is the same as `assert_survives`.
 
         A fault that has no verdict because other work starved the machine is injected once more.
 
@@ -345,9 +345,10 @@ class Chaos:
         """
         __tracebackhide__ = True
         self._before_fault()
+        fault = self._located(fault)
         settings = self._settings_with(app=app)
         if (expect := controls.collector(self._request)) is None:
-            return self._survived(fault, target, settings)
+            return self._survived(fault, target, replace(settings, must_survive=True))
         result = controls.run_experiment(self._request, fault, target, settings)
         evaluation.evaluate(result, expect)
         return Outcome(result, expect)
@@ -355,7 +356,8 @@ class Chaos:
     def targets(self, fault: str) -> Iterator[str]:
         """Yield the targets of a fault that this cluster supports. A control's report names the others."""
         expect = controls.collector(self._request) or Expect()
-        return evaluation.available_targets(runner.find_experiment(fault)[1], self._settings.open_cluster(), expect)
+        _, definition = runner.find_experiment(self._located(fault))
+        return evaluation.available_targets(definition, self._settings.open_cluster(), expect)
 
     def load_test(self, name: str, *, variant: str = "", rates: tuple[float, float] | None = None) -> LoadOutcome:
         """Run one of Evenkeel's load tests, which deploys a service, sends Locust's traffic to it, and removes it.

@@ -119,7 +119,8 @@ def entered(block: Block, *, start: bool, recording: AbstractContextManager[None
             yield FaultBlock(block)
             _finish_measurement(block)
     except (pytest.skip.Exception, pytest.xfail.Exception):
-        if not (block.run.problems or block.run.trigger):  # a skip must not hide a rollback that failed
+        # A skip must not hide what went wrong, such as a rollback that failed.
+        if not (block.run.problems or block.run.trigger or result_of(block).verdict == Verdict.FAIL):
             raise
     except BaseException as error:
         if problem := _problem(block):

@@ -12,7 +12,7 @@ from typing import TypeVar, overload
 import pytest
 
 from evenkeel.base.confidentiality import redact
-from evenkeel.chaos.clients.functions.caller import Caller, describe, name_of
+from evenkeel.chaos.clients.functions.caller import Caller, describe, failure_in, name_of
 
 T = TypeVar("T")
 
@@ -28,9 +28,9 @@ def eventually(condition: Callable[[], T | None], *, within_s: float) -> T: ...
 def eventually(condition: Callable[[], object], *, within_s: float) -> object:
     """Call `condition` until it returns a true value, and return that value.
 
-    An exception or a failed assertion means "not yet". After `within_s` seconds the test fails with the last value or
-    exception, even if a call has not returned. For that reason the calls are made in another thread, one at a time.
-    An async condition runs on the event loop of the clients.
+    An exception, an HTTP response with a status of 400 or more, and a process that has failed all mean "not yet". After
+    `within_s` seconds the test fails with the last value or exception, even if a call has not returned. For that reason
+    the calls are made in another thread, one at a time. An async condition runs on the event loop of the clients.
 
     Raises:
         TypeError: `condition` is not a function, or returns what is always true, such as a generator or a function.
@@ -58,6 +58,8 @@ def eventually(condition: Callable[[], object], *, within_s: float) -> object:
                 raise TypeError(
                     f"{name_of(condition)} returns a {type(value).__name__}, which is always true: return its result"
                 )
+            elif failure := failure_in(value):
+                seen = [f"it last returned {failure}"]
             elif value:
                 return value
             else:

@@ -10,6 +10,7 @@ import time
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from functools import partial
+from http import HTTPStatus
 from queue import SimpleQueue
 from typing import Any
 
@@ -32,6 +33,17 @@ def describe(error: BaseException) -> str:
     """Return the type and the message of an exception on one line, without credentials."""
     message = " ".join(redact.message(str(error)).split())[:MAX_ERROR_LENGTH]
     return f"{type(error).__name__}: {message}" if message else type(error).__name__
+
+
+def failure_in(value: object) -> str:
+    """Return the failure that a returned HTTP response or process reports without raising, or an empty string."""
+    if isinstance(code := getattr(value, "returncode", None), int) and code:
+        return f"exit code {code}"
+    if hasattr(value, "headers"):
+        status = getattr(value, "status_code", None) or getattr(value, "status", None)
+        if isinstance(status, int) and status >= HTTPStatus.BAD_REQUEST:
+            return f"status {status}"
+    return ""
 
 
 class _SharedLoop:

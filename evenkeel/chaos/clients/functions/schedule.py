@@ -10,7 +10,7 @@ from collections.abc import Callable
 from contextlib import closing
 from functools import partial
 
-from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe
+from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, failure_in
 from evenkeel.chaos.clients.traffic.outages import RESOLUTION_S
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.poll_history import NEVER
@@ -125,4 +125,4 @@ def _error(attempt: Attempt) -> str:
     value = attempt.value
     if inspect.isgenerator(value) or inspect.isasyncgen(value) or inspect.isroutine(value):
         raise TypeError(f"it returns a {type(value).__name__}, whose code never runs; run that within the function")
-    return "returned False" if value is False else ""
+    return "returned False" if value is False else failure_in(value)
