@@ -186,8 +186,8 @@ def accepting(chaos: Chaos, cluster: Settings, request: pytest.FixtureRequest) -
 
 @pytest.fixture
 def result(chaos: Chaos, accepting: Chaos) -> Callable[[], Any]:
-    """Return what the last block alone has shown. Its recorded verdict also depends on the test and its clients."""
-    return lambda: to_builtins((accepting._records or chaos._records)[-1].closed)
+    """Return what the outer block alone has shown. Its recorded verdict also depends on the test and its clients."""
+    return lambda: to_builtins((accepting._records or chaos._records)[0].closed)
 
 
 def test_a_kind_is_found_by_each_of_its_names_unless_that_is_ambiguous(shop: Shop) -> None:
