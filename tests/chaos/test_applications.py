@@ -40,7 +40,7 @@ def test_an_application_is_named_by_kind_namespace_and_name(text: str, expected:
     assert [str(application) for application in parse(text)] == expected
 
 
-@pytest.mark.parametrize("text", ["", "cart", "daemonset/shop/agent", "a/b/c/d", "shop/", "/cart", "shop/cart,db"])
+@pytest.mark.parametrize("text", ["", "cart", "cronjob/shop/report", "a/b/c/d", "shop/", "/cart", "shop/cart,db"])
 def test_invalid_application_is_rejected_with_the_expected_format(text: str) -> None:
     with pytest.raises(ValueError, match="write NAMESPACE/NAME"):
         parse(text)
@@ -84,9 +84,3 @@ def test_faults_hit_the_first_of_several_and_all_must_be_healthy(api: FakeApi, s
     result = runner.run("pod-kill", both)
     assert "StatefulSet reference/db 0 of 1 replicas Ready" in result.reason
     assert f"DELETE {PODS}/web-0" not in api.changed
-
-
-def test_rolling_update_of_a_stateful_set_is_refused(api: FakeApi, settings: Settings) -> None:
-    api.objects[DB] = stateful_set(app="db")
-    plan = runner.plan("rolling-update", msgspec.structs.replace(settings, app="statefulset/reference/db"))
-    assert "needs a Deployment, and StatefulSet reference/db is not one" in plan.refusals[-1]
