@@ -31,6 +31,7 @@ nav:
   - Home: index.md
   - first-week.md
   - Tutorials:
+      - tutorial/first-tests.md
       - tutorial/first-audit.md
       - tutorial/prove-an-application.md
   - How-to guides:
@@ -55,6 +56,7 @@ nav:
       - reference/policy-keys.md
       - reference/profiles.md
       - reference/access.md
+      - reference/python-api.md
       - reference/reports.md
       - reference/run-json.md
       - reference/exit-codes.md

@@ -2,7 +2,7 @@
 # Generated: evenkeel cluster role --fault api > deploy/rbac/disruptor.yaml
 #
 # Exactly what these faults declare, and what the runner itself does (it keeps its Lease, its probes' ConfigMaps and the
-# pods that probe from inside in the namespace evenkeel): F-01, F-03, F-07, F-08, F-19, F-21, F-24, F-25, F-26, F-27, F-43, F-44, F-48.
+# pods that probe from inside in the namespace evenkeel): F-01, F-03, F-07, F-08, F-19, F-21, F-24, F-25, F-26, F-27, F-43, F-44, F-48, F-60, F-61, F-62.
 # For fewer faults, or other applications: evenkeel cluster role --fault F-01 --app shop/cart,statefulset/shop/db
 # The audits before and after each fault read more: bind evenkeel-auditor (auditor.yaml) to the same account.
 ---
@@ -28,7 +28,7 @@ rules:
     verbs: [list, patch]
   - apiGroups: [""]
     resources: [pods]
-    verbs: [list]
+    verbs: [get, list]
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
@@ -62,7 +62,7 @@ rules:
     verbs: [create, deletecollection, list]
   - apiGroups: [""]
     resources: [pods]
-    verbs: [create, delete, deletecollection, get]
+    verbs: [create, delete, deletecollection]
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
@@ -107,7 +107,7 @@ metadata: {name: evenkeel-disruptor, namespace: kube-system}
 rules:
   - apiGroups: [""]
     resources: [pods]
-    verbs: [delete, get]
+    verbs: [delete]
   - apiGroups: [""]
     resources: [services]
     verbs: [get]
@@ -138,7 +138,7 @@ rules:
     verbs: [get]
   - apiGroups: [""]
     resources: [pods]
-    verbs: [create, delete, get, patch]
+    verbs: [create, delete, patch]
   - apiGroups: [""]
     resources: [pods/proxy]
     verbs: [get]

@@ -79,6 +79,9 @@ OPTIONS = {
     "stop_on_query": Option("Roll a fault back when this expression holds; may be repeated.", "PROMQL", []),
     "stop_on_alert": Option("Roll a fault back when this alert fires; a glob, may be repeated.", "NAME", []),
     "run_dir": Option("Directory for run.json and the reports.", "DIR"),
+    "pod_logs": Option(
+        "Attach the logs of the application's pods to each block of the fixture `chaos`.", default=False
+    ),
     "since": Option("Earlier run to compare with; default: the newest of this cluster beside --run-dir.", "RUN"),
     "approved_by": Option("Who approved this run, or its change number, for the report.", "TEXT"),
     "app": Option(
@@ -101,8 +104,7 @@ OPTIONS = {
     "locustfile": Option("Your own locustfile, whose requests are measured during each disruption.", "FILE"),
     "locust_host": Option("Host for the locustfile; default: its own, or else that of --app-url.", "URL"),
     "locust_users": Option("Users of the locustfile; default: as in the policy, 20.", "N", 0),
-    "locust_spawn_rate": Option("Users that start per second; default: as in the policy, 10.", "N", 0.0),
     "timings": Option("Timings of a new lab.", choices=("fast", "default")),
 }
 """The options by name. `config.getoption` knows each as `evenkeel_<name>`."""
-LOCUST_OPTIONS = ("locustfile", "locust_host", "locust_users", "locust_spawn_rate")
+LOCUST_OPTIONS = ("locustfile", "locust_host", "locust_users")

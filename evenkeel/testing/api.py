@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -12,25 +13,39 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.audit.expect import Expect
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.pytest_options import is_set, usable_flag
 from evenkeel.base.result.model import Experiment, Verdict
+from evenkeel.chaos.checks import evaluation
+from evenkeel.chaos.clients.functions.caller import name_of
+from evenkeel.chaos.clients.functions.read_back import ReadBack
+from evenkeel.chaos.clients.functions.schedule import Schedule
+from evenkeel.chaos.clients.traffic import locustfile as locustfiles
 from evenkeel.chaos.context.application import resolve
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
+from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.experiment import Experiment as Definition
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
+from evenkeel.kube.kubeconfig import contexts
+from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
-from evenkeel.testing import aiming
-from evenkeel.testing.fault_block import FaultBlock, entered
+from evenkeel.testing import aiming, changes, controls, load_outcome
+from evenkeel.testing.block_record import BlockRecord
+from evenkeel.testing.clients import AnyClient, Client, FunctionClient, LocustClient, Writes, outage_over, running
+from evenkeel.testing.fault_block import FaultBlock, entered, result_of
+from evenkeel.testing.load_outcome import LoadOutcome
+from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
+from evenkeel.testing.running_test import Request
+from evenkeel.testing.with_check import WithCheck
 
 _HEADLINES = {
     Verdict.FAIL: "did not survive",
@@ -40,14 +55,31 @@ _HEADLINES = {
 
 
 class Chaos:
-    """Runs faults for one test. Get it from the fixture `chaos`."""
+    """Runs faults and clients on one cluster. Tests, and fixtures of any scope, get it from the fixture `chaos`."""
 
     def __init__(
-        self, settings: Settings, request: pytest.FixtureRequest, before_fault: Callable[[], None] = lambda: None
+        self,
+        settings: Settings,
+        request: Request,
+        before_fault: Callable[[], None] = lambda: None,
     ) -> None:
         self._settings = settings
         self._request = request
         self._before_fault = before_fault
+        self._clients: list[Client] = []  # also those whose blocks have ended
+        self._records: list[BlockRecord] = []
+        self._with_check = WithCheck()
+        self._metrics = Metrics(settings)
+
+    @property
+    def kubeconfig(self) -> Path:
+        """The cluster's kubeconfig, for Helm or kr8s. If $KUBECONFIG lists several files, this is that list."""
+        return self._settings.open_cluster().kubeconfig
+
+    @property
+    def context(self) -> str:
+        """The cluster's context. Always pass it with `kubeconfig`, whose current context may be another."""
+        return self._settings.context or contexts(self.kubeconfig)[0]
 
     def fault(
         self,
@@ -58,6 +90,7 @@ class Chaos:
         target: str = "",
         edges: Sequence[str] | None = None,
         start: bool = True,
+        probes: bool = False,
     ) -> AbstractContextManager[FaultBlock]:
         """Keep a fault in place during a `with` statement.
 
@@ -68,7 +101,8 @@ class Chaos:
         Blocks nest. Their blast radii are combined, and the outer one waits for the health of what both have hit.
 
         Args:
-            name: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
+            name: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file, relative to the
+                test's file. Its hypothesis and method run before the block, and its hypothesis and rollbacks after it.
             app: The application, as [KIND/]NAMESPACE/NAME. The default is the owner of the pod that `on` names, or else
                 that of `--app`. A fault on a named node or zone, or on the control plane, needs none.
             on: The victim: "pod/NAME", "pod/NAMESPACE/NAME", "node/NAME" or "zone/NAME". A pod's namespace defaults to
@@ -76,16 +110,64 @@ class Chaos:
             target: One of the fault's targets, which are its variants.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
             start: If False, the fault is only checked and prepared, and `FaultBlock.start` injects it.
+            probes: If True, Evenkeel's own probes measure the block, which lasts at least until the recovery. The test
+                then fails as with `assert_survives`, and `FaultBlock.outcome` has the measurements.
 
         Raises:
             ValueError: `on` is malformed, or the fault or its target can't be aimed at it.
         """
         __tracebackhide__ = True
-        settings = self._settings_with(edges=edges, **self._aim(name, on, app, target))
-        if app is None and not self._run_names_app():
+        name = self._located(name)
+        settings = self._settings_with(edges=edges, must_survive=probes, **self._aim(name, on, app, target))
+        if app is None and not probes and not self._run_names_app():
             settings = aiming.without_unneeded_application(name, target, settings)
         target = target or aiming.default_target(name, settings)
         return self._block(*runner.find_experiment(name, target), settings, start=start)
+
+    def patched(
+        self, name: str, patch: Mapping[str, Any], *, app: str | None = None
+    ) -> AbstractContextManager[FaultBlock]:
+        """Keep an object patched during a `with` statement, with the same safeguards as `fault`.
+
+        For a workload, the block begins when its controller has seen the patch, and with 0 replicas when its pods are
+        gone. The rollback restores only the fields that the patch changed. Until then, their values are in a private
+        file in the state directory. The test fails if the patch changes nothing, if the API server ignores a part of
+        it, or if something else reverts it.
+
+        The object must be cluster-scoped, a workload, or in the namespace of `app` or one of `disruption.namespaces`.
+        The blast radius is computed for a workload's replicas and template, a Service's selector, a budget's limits, a
+        pod, and a node's labels, taints and cordon. Other patches need `--accept-outage`.
+
+        Args:
+            name: The object, as KIND/[NAMESPACE/]NAME. KIND is written as for kubectl, such as `deploy` or
+                `clusters.postgresql.cnpg.io`. The namespace has the same default as in `fault`.
+            patch: A JSON merge patch: None removes a field, and a list replaces the whole list.
+            app: An application that must be healthy before and after. The default is the patched workload, or else
+                that of `--app`.
+
+        Raises:
+            ValueError: `name` is malformed.
+        """
+        __tracebackhide__ = True
+        named = changes.find_object(name, self._settings, app, self._run_names_app())
+        settings = self._settings_with(app=app or (named.workload and (named.workload,)))
+        settings = changes.with_applications(settings, named, names_app=app is not None or self._run_names_app())
+        fault = Patch(named, patch, settings.open_cluster().confined_to)
+        return self._block(changes.experiment(fault), fault, settings)
+
+    def observe(self, *, app: str | None = None) -> AbstractContextManager[FaultBlock]:
+        """Follow an application while the code in a `with` statement changes it, such as by `helm upgrade`.
+
+        Nothing is injected, and the change is neither checked nor undone. Leaving the block waits for up to 300 seconds
+        until the rollout has finished, and then for a healthy cluster; `FaultBlock.wait_for_recovery` can wait longer.
+        The test fails if that times out, if a stop condition triggers, or if nothing has happened to the application's
+        pods 30 seconds after the code ends. Once a fault may explain their changes, its spec must have changed too.
+
+        Args:
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
+        """
+        __tracebackhide__ = True
+        return self._with_check.expect("observe", changes.observing(self._block, self._settings_with(app=app)))
 
     def _block(
         self, experiment: Definition, fault: Fault, settings: Settings, *, start: bool = True
@@ -94,12 +176,106 @@ class Chaos:
         self._before_fault()
         run = preparation.open_run(experiment, settings, fault)
         # A limit on outages protects the application whether or not the test has a client for it.
-        block_type = MeasuredBlock if stop_conditions.outage_limit_s(run) else Block
-        return entered(block_type(run, [stop_conditions.on_watchdog(run)]), start=start, record=self._record)
+        block_type = MeasuredBlock if settings.must_survive or stop_conditions.outage_limit_s(run) else Block
+        on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
+        block = block_type(run, [stop_conditions.on_watchdog(run), *on_outage])
+        return self._with_check.expect(experiment.name, entered(block, start=start, recording=self._recording(block)))
 
-    def _record(self, block: Block) -> None:
-        result = collection.of_block(block.run).result()
-        self._request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))
+    @contextmanager
+    def _recording(self, block: Block) -> Iterator[None]:
+        record = BlockRecord(block.run)
+        self._records.append(record)
+        try:
+            yield
+        finally:
+            record.close(result_of(block), self._request.node, self._clients)
+
+    def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
+        return self._with_check.expect(f"client {client.name}", running(client, self._clients))
+
+    def client(
+        self, call: Callable[[], object], *, rate: float = 10, timeout_s: float = 5, name: str | None = None
+    ) -> AbstractContextManager[Client]:
+        """Call a function again and again during a `with` statement, and record what it experiences.
+
+        The block begins after the first success, and the test fails if there is none. Within a fault's block, it
+        begins after the first call, which may fail: assert on `errors` that it does so for the right reason.
+
+        Calls don't overlap, so one connection can serve them all. The exception is a plain function that exceeds
+        `timeout_s`: it is left behind in its thread while the calls go on. An async one is cancelled. All async
+        functions share one event loop, which is not the test's, so they must open their connections themselves.
+
+        Args:
+            call: A plain or async function. It fails by raising an exception, or by returning False, an HTTP response
+                with a status of 400 or more, or a process that has failed. Any other value is a success.
+            rate: The calls a second. There are fewer while a call takes longer than the interval.
+            timeout_s: The seconds after which a call has failed, whether or not it returns.
+            name: Its name in messages and reports. The default is the function's.
+
+        Raises:
+            ValueError: `rate` or `timeout_s` is not a positive, finite number.
+        """
+        schedule = Schedule(name or name_of(call), lambda _: call(), rate, timeout_s)
+        return self._client(FunctionClient(schedule))
+
+    def writes(
+        self, write: Callable[[int], object], *, read_back: ReadBack, rate: float = 10, timeout_s: float = 5
+    ) -> AbstractContextManager[Writes]:
+        """Write consecutive numbers during a `with` statement, as a `client` that also finds lost and duplicated ones.
+
+        The first number is random and fits a signed 32-bit column, so rows that other tests have left don't matter.
+
+        Args:
+            write: Stores the number that it gets. If it succeeds, the write is acknowledged.
+            read_back: Returns every stored number once for each copy, as integers, texts or rows of one column. It is
+                called when `lost` or `duplicated` is read, and again for 5 seconds while it fails or a write is absent.
+            rate: The writes a second.
+            timeout_s: The seconds after which a write has failed. It may still be stored.
+
+        Raises:
+            ValueError: `rate` or `timeout_s` is not a positive, finite number.
+        """
+        return self._client(Writes(write, read_back, rate, timeout_s))
+
+    def locust(
+        self,
+        locustfile: str | Path,
+        *,
+        host: str | None = None,
+        users: int | None = None,
+        spawn_rate: float | None = None,
+    ) -> AbstractContextManager[Client]:
+        """Run a locustfile during a `with` statement, with or without a fault.
+
+        The block begins when all users run and, outside a fault's block, each request has succeeded. The test fails if
+        that does not happen, if Locust or a user stops, or if a task raises an exception without a failed request.
+        Omitted arguments come from pytest's options, and then from `traffic` in the policy, as does the timeout.
+
+        Args:
+            locustfile: Its path, relative to the test's file.
+            host: The host for its users.
+            users: The number of users.
+            spawn_rate: The users that start each second.
+
+        Raises:
+            ValueError: `users` or `spawn_rate` is out of range.
+        """
+        path = str(self._request.path.parent / locustfile)
+        settings = self._settings_with(
+            locustfile=path, locust_host=host, locust_users=users, locust_spawn_rate=spawn_rate
+        )
+        traffic = locustfiles.configured(settings, settings.load_profile())
+        assert traffic is not None
+        return self._client(LocustClient(traffic, locustfiles.default_host(settings)))
+
+    def query(self, promql: str) -> list[InstantSample]:
+        """Evaluate a PromQL expression now, and return its series, each with `labels` and a `value`.
+
+        The list is empty only if Prometheus says that nothing matches. The test fails if no Prometheus is configured,
+        or if it is unreachable, rejects the expression or has only a part of the data.
+        """
+        __tracebackhide__ = True
+        return self._metrics.query(promql)
 
     def assert_survives(
         self,
@@ -121,7 +297,7 @@ class Chaos:
         support all fail the test. Omitted arguments come from pytest's options, and then from the policy.
 
         Args:
-            fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
+            fault: A name or id from `evenkeel explain faults`, or a Chaos Toolkit file, relative to the test's file.
             app: The application, as [KIND/]NAMESPACE/NAME. Only that of `--app` gets the run's URL and traffic.
             on: The victim, as for `fault`. A worker or zone must run a pod of the application.
             target: One of the fault's targets. A zone outage hits the zone with most of the application's pods.
@@ -140,6 +316,7 @@ class Chaos:
         if max_outage_s is not None and not 0 <= max_outage_s < math.inf:
             raise ValueError(f"max_outage_s={max_outage_s} is not a limit: give a finite number of seconds, at least 0")
         self._before_fault()
+        fault = self._located(fault)
         arguments = {
             **self._aim(fault, on, app, target),
             "edges": edges,
@@ -149,7 +326,58 @@ class Chaos:
             "locust_spawn_rate": spawn_rate,
             "max_outage_s": max_outage_s,
         }
-        settings = self._settings_with(must_survive=True, **arguments)
+        return self._survived(fault, target, self._settings_with(must_survive=True, **arguments))
+
+    def measure(self, fault: str, *, app: str | None = None, target: str = "") -> Outcome:
+        """Inject a fault under Evenkeel's own probes, wait for the recovery, roll it back, and judge it by the policy.
+
+        This is `assert_survives` for controls. The application's tier decides whether it must survive the fault. Each
+        missed objective and failed check becomes a finding, and a fault without a verdict makes the control `unknown`;
+        the control goes on in both cases. A fault that the cluster does not support ends it as not applicable. In any
+        other test, it is the same as `assert_survives`.
+
+        A fault that has no verdict because other work starved the machine is injected once more.
+
+        Args:
+            fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
+            target: One of the fault's targets, which are its variants.
+        """
+        __tracebackhide__ = True
+        self._before_fault()
+        fault = self._located(fault)
+        settings = self._settings_with(app=app)
+        if (expect := controls.collector(self._request)) is None:
+            return self._survived(fault, target, replace(settings, must_survive=True))
+        result = controls.run_experiment(self._request, fault, target, settings)
+        evaluation.evaluate(result, expect)
+        return Outcome(result, expect)
+
+    def targets(self, fault: str) -> Iterator[str]:
+        """Yield the targets of a fault that this cluster supports. A control's report names the others."""
+        expect = controls.collector(self._request) or Expect()
+        _, definition = runner.find_experiment(self._located(fault))
+        return evaluation.available_targets(definition, self._settings.open_cluster(), expect)
+
+    def load_test(self, name: str, *, variant: str = "", rates: tuple[float, float] | None = None) -> LoadOutcome:
+        """Run one of Evenkeel's load tests, which deploys a service, sends Locust's traffic to it, and removes it.
+
+        In a control, each missed objective becomes a finding. Any other test fails unless the verdict is `pass`.
+
+        Args:
+            name: A name from `evenkeel explain load`.
+            variant: One of its variants. The variant `own` of `autoscaling` loads `--app` at `--app-url` instead.
+            rates: For `autoscaling`, the requests a second outside the peak and during it.
+
+        Raises:
+            NotApplicable: In a control, the cluster lacks something that the load test needs.
+        """
+        __tracebackhide__ = True
+        self._before_fault()
+        return load_outcome.run(self._request, name, variant, rates, self._settings)
+
+    def _survived(self, fault: str, target: str, settings: Settings) -> Outcome:
+        __tracebackhide__ = True
         result = self._run(fault, target, settings)
         if result.verdict != Verdict.PASS:
             subject = settings.app if isinstance(settings.app, str) else settings.app[0]
@@ -157,6 +385,9 @@ class Chaos:
             pytest.fail(f"{headline}\n{result_text(result)}", pytrace=False)
         self._request.node.add_report_section("call", "evenkeel", result_text(result))
         return Outcome(result)
+
+    def _located(self, fault: str) -> str:
+        return str(self._request.path.parent / fault) if runner.names_file(fault) else fault
 
     def _aim(self, name: str, on: str | None, app: str | None, target: str) -> dict[str, Any]:
         __tracebackhide__ = True

@@ -41,8 +41,8 @@ LOAD_CHECK = "load-offered"
 """The check that passes if a workload had the load of its estimated overload during an experiment."""
 LOAD_NOT_OFFERED = "the estimate is for a higher load than this fault had; offer it with `prove --locustfile`"
 NOT_PREDICTED = "failed requests in an experiment, for a reason that the estimate did not predict"
-_MILD_VARIANTS = {("F-01", "delete"), ("F-26", "bad"), ("F-26", "rollback")}
-"""The variants that are less than their scenario: a graceful deletion, and rollouts that replace no pod."""
+_MILD_VARIANTS = {("F-01", "delete"), ("F-26", "bad"), ("F-26", "rollback"), ("F-60", "one"), ("F-62", "one")}
+"""The variants that are less than their scenario: graceful deletions, and rollouts that replace no pod."""
 
 
 class Agreement(StrEnum):
@@ -222,7 +222,7 @@ def worst_measurement(row: Row, cell: Cell, experiments: Sequence[Experiment]) -
     measurements = [
         _measure(row, cell.estimate, experiment, number)
         for number, experiment in enumerate(experiments, 1)
-        if experiment.proof.proven
+        if experiment.proof.proven and not experiment.test  # nothing says which service a test's client calls
     ]
     return max(
         filter(None, measurements),

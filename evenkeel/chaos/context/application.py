@@ -89,7 +89,10 @@ def fault_permissions(declared: Iterable[Permission], applications: Sequence[App
         equivalents = {"deployments": _api_kind(first.kind).plural, "replicasets": "controllerrevisions"}
         needed = [replace(each, resource=equivalents.get(each.resource, each.resource)) for each in needed]
         needed += allow("delete", "pods", "", namespace) if first.kind == STATEFUL_SET else ()
-    if Permission("patch", "deployments", "apps", namespace) in needed:
+    patch = Permission("patch", "deployments", "apps", namespace)
+    if first.kind == STATEFUL_SET and patch in needed:
+        needed[needed.index(patch)] = replace(patch, resource="statefulsets")
+    if patch in needed:
         kinds = [_api_kind(app.kind) for app in applications if app.is_custom and app.kind in ROLLOUT_KINDS]
         needed += [Permission("patch", kind.plural, kind.group, namespace) for kind in kinds]
     return needed
@@ -115,6 +118,11 @@ def parse(text: str, namespace: str = "") -> tuple[Application, ...]:
 
 def _api_kind(kind: str) -> Kind:
     return by_model(CUSTOM_WORKLOADS[kind].model if kind in CUSTOM_WORKLOADS else _BUILT_IN[kind])
+
+
+def is_workload(group: str, kind: str) -> bool:
+    """Return whether an object of this API group and kind can be an application, and has pods of its own."""
+    return kind != SERVICE and kind in _KINDS.values() and _api_kind(kind).group == group
 
 
 def api_path(app: Application) -> str:

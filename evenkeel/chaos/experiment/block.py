@@ -21,6 +21,7 @@ from evenkeel.chaos.context.experiment_context import OtherFaults
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import injection, preparation, recovery, stop_conditions, sustaining
+from evenkeel.chaos.faults.fault_checks import Ending, by_type
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
@@ -42,12 +43,19 @@ class _Stack:
     """The blocks that are open on one cluster, outermost first, and what they share."""
 
     blocks: list[Block] = field(default_factory=list)
+    runs: list[ExperimentRun] = field(default_factory=list)  # also those of the blocks that have ended
     monitor: Monitor = field(default_factory=Monitor)
     step_lock: threading.RLock = field(default_factory=threading.RLock)
     signals: Sequence[str] = ()  # the names of those that have arrived
 
 
 _stacks: dict[tuple[str, ...], _Stack] = {}
+
+
+def is_any_fault_in_effect() -> bool:
+    """Return whether an open block has injected its fault, and has not seen the cluster healthy since."""
+    times = [block.run.times for stack in _stacks.values() for block in stack.blocks]
+    return any(each.injected < NEVER and each.healthy == NEVER for each in times)
 
 
 class Block:
@@ -73,6 +81,7 @@ class Block:
         self._inner_runs: list[ExperimentRun] = []  # finished ones whose health was left to this block
         self._aborted = False  # nothing is left to do but the rollback
         self._stopped = False
+        self._endings = by_type(run.fault.checks, Ending)  # those that have not been taken yet
 
     @contextmanager
     def opened(self) -> Iterator[None]:
@@ -100,8 +109,7 @@ class Block:
             if sessions := [other.session for other in self._other_runs() if other.session is not None]:
                 run.session = sessions[0]
                 self._earlier_entries = frozenset(entry.id for entry in run.session.journal.entries())
-            preparation.start_watchdog(run)
-            preparation.start_observer(run)
+            self._start_watching()
             self._prepare()
 
     def require_sustainable(self) -> None:
@@ -119,6 +127,8 @@ class Block:
     def start(self) -> None:
         """Inject the prepared fault and wait for its proof. Without one, `run.times.proven` stays `NEVER`."""
         with self._step():
+            if self._stopped:  # by another thread, so its rollback is no longer pending
+                raise preparation.NotStartedError("not started: its block had ended")
             injection.read_evidence(self.run)
             conditions = self._conditions()
             stop_conditions.require_clear(conditions)
@@ -126,6 +136,13 @@ class Block:
             self._sustainer.start()
             injection.inject(self.run)
             self._verify()
+
+    def run_to_end(self) -> None:
+        """Take the started fault's `Ending` now, as a part of its injection, instead of at the end of the block."""
+        with self._step():
+            while self._endings:
+                recovery.take_ending(self.run, self._endings.pop())
+                self.run.times.injection_finished = self.run.clock.now()
 
     def wait_for_recovery(self) -> None:
         """Wait until everything has recovered that can while the fault lasts. `run.recovered` says whether it did."""
@@ -135,11 +152,14 @@ class Block:
     def stop(self) -> None:
         """Roll the fault back and wait for a healthy cluster. A second call does nothing."""
         run = self.run
+        with self._step():
+            recovery.finish(run, self._stack.runs)
         with run.monitor.uninterrupted(), self._step():
             if self._stopped:
                 return
             self._stopped = True
             self._sustainer.confirm()
+            self._end_fault()
             self._watching.close()
             if run.monitor.trigger is not None:
                 run.cut_short = True
@@ -156,6 +176,10 @@ class Block:
 
     def _check(self) -> None:
         preparation.check(self.run)
+
+    def _start_watching(self) -> None:
+        preparation.start_watchdog(self.run)
+        preparation.start_observer(self.run)
 
     def _prepare(self) -> None:
         injection.prepare(self.run)
@@ -257,6 +281,15 @@ class Block:
         except Exception as error:
             self._record(error)
 
+    def _end_fault(self) -> None:
+        """Begin the rollback with the fault's own last step, while the stop conditions are still watched."""
+        run = self.run
+        with suppress(Stopped):
+            while self._endings and run.times.injection_finished < NEVER:
+                run.monitor.check()
+                run.times.rollback_started = min(run.times.rollback_started, run.clock.now())
+                recovery.take_ending(run, self._endings.pop())
+
     def _roll_back(self) -> None:
         blocks = self._stack.blocks
         for inner in reversed(blocks[blocks.index(self) + 1 :]):
@@ -283,6 +316,7 @@ class Block:
                 stack.signals = scope.enter_context(graceful_shutdown())
                 scope.enter_context(stack.monitor.interrupting())
             stack.blocks.append(self)
+            stack.runs.append(self.run)
             scope.callback(stack.blocks.remove, self)
             yield
 

@@ -14,12 +14,13 @@ from typing import Any, ClassVar
 from evenkeel.chaos.context.aim import Aim
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.faults.experiment import Action, Experiment
 from evenkeel.chaos.faults.fault_checks import FaultCheck
 from evenkeel.chaos.faults.observers import FaultObserver
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.safety.rollback import Rollback
+from evenkeel.kube.clusters.cluster import ClusterError
 
 Evidence = Mapping[str, Any]
 """Values that only the fault can change, by a description of each, such as `{"boot id of worker-1": "…"}`."""
@@ -35,6 +36,19 @@ class Timing:
     healthy_within_s: float = _DEFAULTS.healthy_within_s
     settle_s: float = _DEFAULTS.settle_s
     verify_timeout_s: float = 30.0  # for the evidence to show the injection
+
+
+class UnprovenError(ClusterError):
+    """A change would have no effect, or has had none."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class BlockEnd:
+    """What `Fault.finish` needs to know about its block."""
+
+    timeout_s: float
+    check: Callable[[], None]  # it raises if a wait must end
+    next_fault: float  # the monotonic time at which a fault of another kind was first injected within it, or infinity
 
 
 @dataclass(frozen=True)
@@ -75,6 +89,10 @@ class Fault(ABC):
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()
     persistence: Persistence | None = None  # None for an event, such as a kill, as opposed to a state
+    finish: Callable[[ExperimentContext, Victim, BlockEnd], None] | None = None
+    """A function that completes the proof at the end of the block, while stop conditions still apply. It raises
+    `UnprovenError` if there is none, and `ClusterError` if the fault does not end in time."""
+    toolkit_action: Action | None = None  # the method of the fault's file, if that is not a call of Evenkeel
 
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -14,7 +14,7 @@ from tests.chaos.fake_api import FakeApi
 # Their rollbacks repair or clean up after something that has happened once. A skew lasts as long as its process.
 EVENTS = {
     *("clock-skew", "control-plane-loss", "endpoint-loss", "etcd-member-loss", "etcd-restore", "node-reboot"),
-    *("rolling-update", "surplus-pod", "whole-cluster-power-cut"),
+    *("rolling-update", "surplus-pod", "terminate-pods", "whole-cluster-power-cut"),
 }
 
 

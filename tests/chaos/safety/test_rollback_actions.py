@@ -54,6 +54,7 @@ ACTION_NAMES = {
     "stop-resource-hog",
     "thaw-pod",
     "uncordon-node",
+    "undo-patch",
     "uninstall-keda",
 }
 """Journals on users' disks contain these names. Add to the set, but never rename or remove an action."""
