@@ -13,6 +13,7 @@ import pytest
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import sustaining
 from evenkeel.kube.clusters.cluster import CommandResult, Node
 from evenkeel.kube.clusters.nodes import access, pod_filter, timer
@@ -194,3 +195,11 @@ def test_an_exhausted_budget_refuses_the_fault(api: FakeApi, chaos: Chaos, fault
 def test_a_fault_that_ends_by_itself_is_refused_as_a_block(chaos: Chaos) -> None:
     with pytest.raises(Failed, match="assert_survives"), chaos.fault("endpoint-failure"):
         raise AssertionError
+
+
+@both_faults
+@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages within their limits")
+def test_the_fault_runs_as_an_experiment(pod: RunningPod, settings: Settings, fault: str) -> None:
+    result = runner.run(fault, settings)
+    assert result.verdict == "pass", result.reason
+    assert pod.responds()
