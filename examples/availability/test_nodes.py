@@ -37,8 +37,8 @@ def test_two_zones_keep_writing_when_the_third_is_separated(chaos, db, table):
 def test_no_write_is_lost_with_the_leaders_zone(chaos, db, table):
     old = db.leader()
     with chaos.writes(table.insert, read_back=table.numbers, rate=5) as writes:
-        with chaos.fault("zone-outage", app=db.app, on=f"zone/{db.zone_of(old)}") as outage:
-            outage.wait_for_recovery()
+        with chaos.fault("zone-outage", app=db.app, on=f"zone/{db.zone_of(old)}"):
+            eventually(lambda: db.leader() != old, within_s=30)
             eventually(writes.succeeding, within_s=30)
         eventually(lambda: db.in_sync() == db.members, within_s=60)
     assert writes.lost == []
