@@ -127,12 +127,13 @@ class Chaos:
     def patched(
         self, name: str, patch: Mapping[str, Any], *, app: str | None = None
     ) -> AbstractContextManager[FaultBlock]:
-        """Keep an object patched during a `with` statement, with the same safeguards as `fault`.
+        """Keep an object patched during a `with` statement, with the same consent, proof and rollback as `fault`.
 
         For a workload, the block begins when its controller has seen the patch, and with 0 replicas when its pods are
         gone. The rollback restores only the fields that the patch changed. Until then, their values are in a private
         file in the state directory. The test fails if the patch changes nothing, if the API server ignores a part of
-        it, or if something else reverts it.
+        it, or if something else reverts it. Disruption budgets don't limit a patch, and a new template reaches the pods
+        only as the workload's update strategy says.
 
         The object must be cluster-scoped, a workload, or in the namespace of `app` or one of `disruption.namespaces`.
         The blast radius is computed for a workload's replicas and template, a Service's selector, a budget's limits, a
@@ -179,7 +180,8 @@ class Chaos:
         block_type = MeasuredBlock if settings.must_survive or stop_conditions.outage_limit_s(run) else Block
         on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
         block = block_type(run, [stop_conditions.on_watchdog(run), *on_outage])
-        return self._with_check.expect(experiment.name, entered(block, start=start, recording=self._recording(block)))
+        statement = entered(block, start=start, recording=self._recording(block), session=self._request.node.session)
+        return self._with_check.expect(experiment.name, statement)
 
     @contextmanager
     def _recording(self, block: Block) -> Iterator[None]:

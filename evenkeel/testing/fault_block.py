@@ -86,13 +86,16 @@ class FaultBlock:
         limits = run.experiment.observe_s
         shortest_s, timeout_s = limits if within_s is None else (0, within_s)
         is_held_up = run.experiment.target in run.fault.retried_targets
-        deadline = (run.clock.now() if is_held_up else self.times.injection_finished) + timeout_s
+        since = self.times.injection_finished if within_s is None else self.times.injected
+        deadline = (run.clock.now() if is_held_up else since) + timeout_s
         run.experiment = replace(run.experiment, observe_s=(shortest_s, deadline - self.times.injection_finished))
         self._block.wait_for_recovery()
         run.experiment = replace(run.experiment, observe_s=limits)
         steps = recovery_steps(run.fault.observers, run.observed)
         missing = [step.description for step in steps if step.poller and (step.at or NEVER) > deadline]
-        if missing or not run.recovered:
+        # Without a step that has a time, nothing shows that the recovery came before this call.
+        seen = self.times.injection_finished if any(step.poller for step in steps) else run.clock.now()
+        if missing or not run.recovered or (within_s is not None and seen > deadline):
             detail = f"; not seen in time: {'; '.join(missing)}" if missing else ""
             pytest.fail(f"no recovery from {self} within {timeout_s:g} s{detail}")
 
@@ -104,7 +107,9 @@ class FaultBlock:
 
 
 @contextmanager
-def entered(block: Block, *, start: bool, recording: AbstractContextManager[None]) -> Iterator[FaultBlock]:
+def entered(
+    block: Block, *, start: bool, recording: AbstractContextManager[None], session: pytest.Session
+) -> Iterator[FaultBlock]:
     """Run a test's code within `block`, and fail the test unless the fault was proven and has ended well.
 
     An exception of that code comes first, and gets the block's own problems as a note. `recording` encloses the block.
@@ -128,6 +133,8 @@ def entered(block: Block, *, start: bool, recording: AbstractContextManager[None
         raise
     finally:
         progress.report(f"{block.run.experiment.name} has ended")
+    if session.exitstatus == pytest.ExitCode.INTERRUPTED:
+        return  # a fixture is being torn down, and an exception would keep pytest from tearing down the others
     if block.run.interrupted:
         raise Interrupted(MESSAGE)
     if problem := _problem(block):

@@ -29,8 +29,9 @@ def under_fault(
 
     The test runs once first, and nothing is injected unless it passes. It then runs up to ten times a second until
     Kubernetes has recovered, the fault is rolled back and the cluster is healthy. The rollback waits for one whole run.
-    The last run must pass, and one that skips itself has failed. All runs share the same fixtures. With several
-    markers, including those of its class and its module, the test meets each fault in turn.
+    The last run must pass, and one that skips itself has failed. So has one that takes twice as long as the first, plus
+    2 seconds, plus `max_outage_s`. All runs share the same fixtures. With several markers, including those of its
+    class and its module, the test meets each fault in turn.
 
     Without `--allow-disruption`, the test runs once.
 

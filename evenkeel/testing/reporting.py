@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Generator
+from collections.abc import Generator, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from types import TracebackType
 
@@ -14,6 +15,7 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.base.crash import InternalError
 from evenkeel.base.result.model import Verdict
 from evenkeel.chaos.checks.verdict import Decision
+from evenkeel.chaos.safety.monitor import Stopped
 from evenkeel.report import failed_tests
 from evenkeel.testing import attachments, terminal, timeline
 from evenkeel.testing.api import Chaos
@@ -46,7 +48,7 @@ class Reporting:
         """Show a fixture's progress, and note which blocks it opens."""
         __tracebackhide__ = True
         earlier = len(self._records)
-        with progress.reporting_to(self._write):
+        with self._running():
             value = yield
         opened = [record for record in self._records[earlier:] if not record.fixture]
 
@@ -60,14 +62,34 @@ class Reporting:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_call(self) -> Generator[None, object, object]:
-        """Show progress, and fail a test that would pass with a block that it never entered."""
+        """Fail a test that would pass with a block that it never entered, or whose fault a fixture has lost."""
         __tracebackhide__ = True
-        with progress.reporting_to(self._write):
+        with self._running():
+            result = yield
+        self._with_check.require_entered()
+        for run in (record.run for record in self._records if record.closed is None):
+            stops = [] if run.monitor.trigger is None else [_stopped_by(run.monitor.trigger.message)]
+            if problems := stops + run.problems:
+                pytest.fail(f"{run.experiment.name}: {'; '.join(problems)}", pytrace=False)
+        return result
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_teardown(self) -> Generator[None, object, object]:
+        """Fail the teardown of a fixture that has created a block and never entered it."""
+        __tracebackhide__ = True
+        with self._running():
             result = yield
         self._with_check.require_entered()
         return result
 
-    pytest_runtest_teardown = pytest_runtest_call
+    @contextmanager
+    def _running(self) -> Iterator[None]:
+        """Show progress. A stop condition of a fixture's block fails the test, instead of ending pytest as Ctrl-C."""
+        try:
+            with progress.reporting_to(self._write):
+                yield
+        except Stopped as stop:
+            raise pytest.fail.Exception(_stopped_by(str(stop)), pytrace=False) from None
 
     @pytest.hookimpl(wrapper=True, tryfirst=True)  # the outermost wrapper sees the final outcome
     def pytest_runtest_makereport(
@@ -102,6 +124,10 @@ class Reporting:
                 report.sections.append((timeline.TITLE, text))
         if self._with_logs:
             report.sections += [section for record in records for section in (record.attachments or {}).items()]
+
+
+def _stopped_by(condition: str) -> str:
+    return f"stopped by a stop condition: {condition}"
 
 
 def _outcome(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.TestReport) -> Decision:

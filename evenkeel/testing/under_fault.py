@@ -23,14 +23,17 @@ from evenkeel.testing.fault_block import FaultBlock
 from evenkeel.testing.marker import Mark
 
 INTERVAL_S = 0.1  # the least time from the start of one run to that of the next
+SLOWDOWN = 2  # of a run, compared with the undisturbed one, that is not yet an outage
+JITTER_S = 2.0  # nor is this: a busy machine, or one packet that is sent again
 
 
 class _Runs(Client):
     """The runs of a test, as the calls of a client."""
 
-    def __init__(self, name: str, test: Callable[[], None]) -> None:
+    def __init__(self, name: str, test: Callable[[], None], max_outage_s: float) -> None:
         super().__init__(name, patience_s=0.0)
         self._test = test
+        self.timeout_s = JITTER_S + max_outage_s  # the first run adds its share
         self.calls: list[Call] = []
         self.first_failure: BaseException | None = None
 
@@ -47,6 +50,8 @@ class _Runs(Client):
         except (Exception, pytest.fail.Exception) as error:
             failure = error
         duration_s = time.monotonic() - start
+        if failure is None and duration_s > self.timeout_s:  # its retries, or its patience, have hidden an outage
+            failure = TimeoutError(f"a run took {duration_s:.1f} s, and may take {self.timeout_s:.1f} s")
         if failure is None:
             self.calls.append(Call(self.name, start, duration_s))
         else:
@@ -57,7 +62,9 @@ class _Runs(Client):
 
     def _start(self, *, disturbed: bool) -> float:
         __tracebackhide__ = True
+        start = time.monotonic()
         self._test()
+        self.timeout_s += SLOWDOWN * (time.monotonic() - start)
         return time.monotonic()
 
     def _recorded(self) -> CallHistory:
@@ -73,7 +80,7 @@ class _Runs(Client):
 def run(name: str, test: Callable[[], None], mark: Mark, chaos: Chaos) -> None:
     """Run `test` once, and then throughout the mark's fault. Raise its first failure unless the mark tolerates it."""
     __tracebackhide__ = True
-    with running(_Runs(name, test), chaos._clients) as runs:
+    with running(_Runs(name, test, mark.max_outage_s), chaos._clients) as runs:
         try:
             block = chaos.fault(mark.name, app=mark.app, on=mark.on, target=mark.target, start=False)
         except (UsageError, pytest.UsageError, ClusterError, ValueError) as error:
@@ -97,9 +104,11 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
     def drive() -> None:
         try:
             fault.start()
-            fault.wait_for_recovery()
-            may_stop.wait()
-            fault.stop()
+            try:
+                fault.wait_for_recovery()
+                may_stop.wait(2 * (runs.timeout_s + INTERVAL_S))  # by then, one of two runs is late
+            finally:
+                fault.stop()  # a run may hang until the rollback
         except BaseException as error:
             ended.set_exception(error)
         else:

@@ -18,7 +18,7 @@ from evenkeel.chaos.experiment.steps import stop_conditions
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.monitor import Condition
-from evenkeel.testing import Chaos
+from evenkeel.testing import Chaos, eventually
 from tests.chaos.fake_api import PODS, FakeApi
 
 pytestmark = pytest.mark.integration(waits=True)
@@ -193,3 +193,35 @@ def test_no_fault_stays_in_place_without_the_watchdog(api: FakeApi, settings: Se
     with pytest.raises(Failed, match="watchdog"), chaos.fault("node-drain"):
         kill_the_watchdog()
     assert api.cordoned() == []
+
+
+def test_pods_that_two_prepared_blocks_have_killed_must_come_back(api: FakeApi, chaos: Chaos) -> None:
+    def kill_two_at_once() -> None:
+        with chaos.fault("pod-kill", start=False) as first, chaos.fault("pod-kill", start=False) as second:
+            first.start()
+            second.start()
+
+    api.replaces_pods = False
+    api.disruptions_allowed = 2
+    with pytest.raises(Failed, match="2 of 4"):
+        kill_two_at_once()
+
+
+def test_a_block_that_is_stopped_early_waits_for_the_application_of_its_inner_block(api: FakeApi, chaos: Chaos) -> None:
+    def stop_both() -> None:
+        with chaos.fault("node-drain", on="node/worker-3") as outer:
+            eventually(lambda: len(api.list_objects(PODS)) == 4, within_s=30)
+            api.replaces_pods = False
+            with chaos.fault("pod-kill") as inner:
+                inner.stop()
+                assert inner.times.healthy == NEVER
+                outer.stop()
+
+    with pytest.raises(Failed, match="3 of 4"):
+        stop_both()
+
+
+def test_the_time_of_a_recovery_includes_a_slow_injection(api: FakeApi, chaos: Chaos) -> None:
+    api.before_request["PATCH /api/v1/nodes/worker-2"] = lambda: time.sleep(2)
+    with chaos.fault("node-drain") as drain, pytest.raises(Failed):
+        drain.wait_for_recovery(within_s=1.9)

@@ -408,3 +408,22 @@ def test_a_stop_condition_ends_the_wait_for_a_rollout(
         shop.upgrade()
         upgraded.append(time.monotonic())
     assert {check["name"]: check["verdict"] for check in result()["checks"]} == {"stop-condition": "fail"}
+
+
+def test_no_consent_permits_a_patch_that_deletes_volumes(
+    shop: Shop, cluster: Settings, request: pytest.FixtureRequest
+) -> None:
+    spec = {
+        "replicas": 2,
+        "selector": {"matchLabels": LABELS},  # the Deployment's pods stand in for its own
+        "template": {"metadata": {"labels": LABELS}, "spec": CONTAINERS},
+        "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},
+    }
+    path = shop.create("apps/v1/statefulsets", "db", spec=spec)
+    chaos = Chaos(replace(cluster, accept_outage=True), request)
+    with (
+        pytest.raises(Failed, match="whenScaled"),
+        chaos.patched(f"sts/{shop.namespace}/db", {"spec": {"replicas": 1}}),
+    ):
+        pass
+    assert shop.read(path)["metadata"]["generation"] == 1

@@ -17,6 +17,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.safety.monitor import Condition
 from evenkeel.cli.custom_suites import imported_afresh
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.clusters.kind import kind
@@ -285,3 +286,46 @@ def test_a_kind_cluster_is_created_and_deleted_only_for_tests_that_need_it(
     tests = "def test_unit(): ...\ndef test_fault(chaos): assert chaos.context == 'kind-evenkeel'"
     session = run(tests, f"--allow-disruption --cluster=kind -k test_{selected}")
     assert (session.outcomes, commands) == ({selected: "passed"}, expected)
+
+
+DRAINED = """
+import signal
+
+@pytest.fixture(scope="session")
+def installed():
+    yield
+    seen.append(api.cordoned())
+
+@pytest.fixture(scope="module")
+def drained(chaos, installed):
+    with chaos.fault("node-drain"):
+        yield
+"""
+
+
+def test_a_signal_during_the_block_of_a_fixture_still_tears_down_the_other_fixtures(run: Run) -> None:
+    session = run(f"{DRAINED}\ndef test_it(drained): signal.raise_signal(signal.SIGTERM)")
+    assert session.seen == [[]]
+
+
+def test_a_stop_condition_fails_every_test_that_relies_on_the_block_of_a_fixture(
+    run: Run, api: FakeApi, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    alert = Condition("alert", lambda: "firing" if api.app_outage_s else "")
+    monkeypatch.setattr("evenkeel.chaos.experiment.steps.stop_conditions.on_prometheus", lambda _: [alert])
+    tests = """
+def test_interrupted(drained): api.app_outage_s = 1; time.sleep(30)
+def test_later(drained): pass
+def test_last(drained): pass
+"""
+    assert run(DRAINED + tests).outcomes == dict.fromkeys(("interrupted", "later", "last"), "failed")
+
+
+def test_a_marked_test_that_hangs_until_the_rollback_fails(run: Run) -> None:
+    tests = """
+@pytest.mark.under_fault("node-drain")
+def test_it():
+    while api.cordoned():
+        time.sleep(0.1)
+"""
+    assert "TimeoutError" in run(tests).failures["it"]

@@ -46,6 +46,7 @@ class ExperimentContext(msgspec.Struct):
     on: Aim | None = None  # what the fault must hit; None lets it choose
     other_faults: OtherFaults | None = None
     awaited_applications: list[Application] = []  # those of inner blocks, which must become healthy too
+    ready_before: dict[Application, int] = {}  # `ready_count` before the injection, if other faults were in place
     checkpoint: Callable[[], None] = lambda: None
     """A function that raises an exception if the fault must not go on. A fault calls it while it waits."""
 
@@ -131,7 +132,7 @@ class ExperimentContext(msgspec.Struct):
         return any(footprint.includes(pod) and footprint.max_pods >= len(footprint.uids) for footprint in footprints)
 
     def health_problems(self) -> list[str]:
-        """Return a message for each unhealthy node, control-plane pod and application that no other fault has hit.
+        """Return a message for each node, control-plane pod and application that is worse than other faults left it.
 
         A failed API request is returned as a problem instead of being raised.
         """
@@ -139,15 +140,25 @@ class ExperimentContext(msgspec.Struct):
             unhealthy = [] if self.cluster.confined_to else require_healthy(self.unaffected_state())
             problems = [f"{refusal.object} {refusal.observed}" for refusal in unhealthy]
             applications = dict.fromkeys([*self.applications, *self.awaited_applications])
-            unaffected = [app for app in applications if not self.is_hit_by_others(app)]
-            return problems + [problem for app in unaffected for problem in self._application_problems(app)]
+            return problems + [problem for app in applications for problem in self._application_problems(app)]
         except RestError as error:
             return [str(error)]
+
+    def ready_count(self, app: Application) -> int:
+        """Return the number of the application's Ready pods that no other fault has hit. Raises `RestError`."""
+        return self._ready_count(app, application.workload(self.rest, app))
+
+    def _ready_count(self, app: Application, workload: Workload) -> int:
+        pods = filter(app.includes, self.pods(app.namespace, workload.spec.selector))
+        return sum(pod.ready and not self.is_lost_to_others(pod) for pod in pods)
 
     def _application_problems(self, app: Application) -> list[str]:
         workload = application.workload(self.rest, app)
         desired = desired_replicas(workload)
-        ready = sum(p.ready for p in self.pods(app.namespace, workload.spec.selector) if app.includes(p))
+        ready = self._ready_count(app, workload)
+        if self.is_hit_by_others(app):
+            before = min(desired, self.ready_before.get(app, 0))
+            return [f"{app} has {ready} Ready replicas, and had {before}"] if ready < before else []
         if ready < desired:
             return [f"{app} {ready} of {desired} replicas Ready"]
         return [f"{app} has not finished its rollout"] if is_rolling_out(workload) else []

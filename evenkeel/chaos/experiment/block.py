@@ -2,8 +2,8 @@
 
     preflight → record the rollback → inject → verify → [the caller's code] → roll back → wait for health
 
-Blocks nest. An inner block counts what the others have hit as lost, rolls back only its own changes, and leaves the
-health of their applications to them.
+Blocks nest. An inner block counts what the others have hit as lost, rolls back only its own changes, and waits until
+its applications are as healthy as it found them. The enclosing block waits for the rest.
 """
 
 from __future__ import annotations
@@ -166,7 +166,7 @@ class Block:
                 progress.report(f"stop condition: {run.monitor.trigger.message}")
             self._roll_back()
             if run.times.injected < NEVER:
-                self._wait_healthy()
+                self._await_health()
 
     def conclusion(self) -> Conclusion:
         """Return what the block has shown: it passes if the fault was proven and the cluster is healthy again."""
@@ -271,7 +271,6 @@ class Block:
                 finally:
                     self._try(self._clean_up)
             run.trigger = run.monitor.trigger
-            self._hand_over_health()
         if evaluate:
             self._evaluate()
 
@@ -326,23 +325,34 @@ class Block:
     def _account_for_others(self) -> None:
         """Tell the context what other blocks have hit, or are prepared to."""
         finished = [run for block in self._stack.blocks for run in block._inner_runs if run.times.healthy == NEVER]
-        if others := [run for run in self._other_runs() if run.times.healthy == NEVER] + finished:
-            self.run.context.other_faults = OtherFaults(
-                footprints=[footprint for run in others for footprint in run.injection.footprints],
-                nodes=frozenset(node for run in others for node in run.disrupted_nodes),
-                applications=frozenset(str(app) for run in others for app in run.context.applications),
-            )
+        unfinished = [run for run in self._other_runs() if run.times.healthy == NEVER]
+        self.run.context.other_faults = _faults_of(unfinished + finished)
 
-    def _hand_over_health(self) -> None:
-        """End the effects of this fault and its inner ones, or let the enclosing block wait for their applications."""
+    def _others_in_place(self) -> list[Block]:
+        others = (block for block in self._stack.blocks if block is not self)
+        return [block for block in others if block.run.times.injected < NEVER == block.run.times.rollback_started]
+
+    def _await_health(self) -> None:
+        """Wait for a healthy cluster. What a fault that is still in place may keep unhealthy is left to its block."""
         context = self.run.context
+        in_place = self._others_in_place()
+        context.other_faults = _faults_of([block.run for block in in_place])
+        self._wait_healthy()
         runs = [self.run, *self._inner_runs]
         applications = [*context.applications, *context.awaited_applications]
         if self.run.times.healthy < NEVER and not any(map(context.is_hit_by_others, applications)):
             for run in runs:
                 run.times.effects_ended = run.clock.now()
-        elif position := self._stack.blocks.index(self):
-            enclosing = self._stack.blocks[position - 1]
-            injected = [run for run in runs if run.times.injected < NEVER]
-            enclosing._inner_runs += injected
-            enclosing.run.context.awaited_applications += [app for run in injected for app in run.context.applications]
+        elif in_place:
+            in_place[-1]._inner_runs += runs
+            in_place[-1].run.context.awaited_applications += applications
+
+
+def _faults_of(runs: Sequence[ExperimentRun]) -> OtherFaults | None:
+    if not runs:
+        return None
+    return OtherFaults(
+        footprints=[footprint for run in runs for footprint in run.injection.footprints],
+        nodes=frozenset(node for run in runs for node in run.disrupted_nodes),
+        applications=frozenset(str(app) for run in runs for app in run.context.applications),
+    )

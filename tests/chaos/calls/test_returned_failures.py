@@ -23,3 +23,9 @@ def test_a_returned_error_status_is_a_failed_call(chaos: Chaos, api: FakeApi, ge
 def test_a_process_that_has_failed_does_not_satisfy_eventually() -> None:
     programs = iter(["false", "true"])
     assert eventually(lambda: subprocess.run([next(programs)], check=False), within_s=30).returncode == 0
+
+
+def test_the_arguments_of_a_failed_process_are_not_shown() -> None:
+    with pytest.raises(pytest.fail.Exception, match="CalledProcessError") as failure:
+        eventually(lambda: subprocess.run(["false", "-a", "hunter2"], check=True), within_s=2)
+    assert "hunter2" not in str(failure.value)

@@ -31,7 +31,10 @@ def name_of(function: Callable[..., object]) -> str:
 
 def describe(error: BaseException) -> str:
     """Return the type and the message of an exception on one line, without credentials."""
-    message = " ".join(redact.message(str(error)).split())[:MAX_ERROR_LENGTH]
+    text = str(error)
+    if command := getattr(error, "cmd", None):  # of a process, any of whose arguments may be a password
+        text = text.replace(str(command), str(command[0]) if isinstance(command, list | tuple) else redact.HIDDEN)
+    message = " ".join(redact.message(text).split())[:MAX_ERROR_LENGTH]
     return f"{type(error).__name__}: {message}" if message else type(error).__name__
 
 

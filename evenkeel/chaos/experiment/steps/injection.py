@@ -106,6 +106,8 @@ def read_evidence(run: ExperimentRun) -> None:
         run.injection.victim_nodes = VictimNodes(
             run.context.nodes(), victim.nodes, must_return=bool(fault.requirements.capabilities)
         )
+    if run.is_nested:
+        run.context.ready_before = {app: run.context.ready_count(app) for app in run.context.applications}
     run.injection.before = dict(fault.evidence(run.context, victim))
 
 

@@ -15,6 +15,7 @@ from evenkeel.chaos.faults.changes.edit import Edit, Manifest, fields
 from evenkeel.chaos.faults.pods.revisions import rollout_bounds
 from evenkeel.chaos.safety.blast_radius import LIST_TIMEOUT_S, Footprint
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.merging import value_at
 from evenkeel.kube.node_matching import matches_node_affinity, toleration_matches
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Node, Taint
@@ -142,3 +143,11 @@ _RULES = {
     ),
     ("v1", "Pod"): _Rule(Pod, {"spec.containers", *_METADATA}, _of_pod),
 }
+
+
+def deletes_volumes_when_scaled(workload: Manifest) -> bool:
+    """Return whether scaling down deletes the volumes of the removed pods, which no rollback brings back.
+
+    Source: Kubernetes documentation, "StatefulSets", on the retention of PersistentVolumeClaims.
+    """
+    return bool(value_at(workload, ("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled")) == "Delete")

@@ -17,14 +17,14 @@ from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
 from evenkeel.chaos.faults.changes import edit
 from evenkeel.chaos.faults.changes.edit import Edit, Field, Manifest
-from evenkeel.chaos.faults.changes.footprint import footprints
+from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled, footprints
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, UnprovenError
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube import api_resources
@@ -104,6 +104,7 @@ class Patch(Fault):
         self.requirements = Requirements(permissions=tuple(needed))
         namespace = named.name if named.kind == "Namespace" else named.namespace
         self.disruption = Disruption(
+            safeguards=(self._require_kept_volumes,),
             footprints=lambda context, _: footprints(context, self._before, self._after),
             # Naming a workload permits its disruption, as for any application.
             namespaces=lambda _: [namespace] if namespace and not named.workload else [],
@@ -138,6 +139,16 @@ class Patch(Fault):
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         return before != after == {"state": PATCHED}
+
+    def _require_kept_volumes(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        def ordinals(workload: Manifest) -> set[int]:
+            first = value_at(workload, ("spec", "ordinals", "start")) or 0
+            return set(range(first, first + (value_at(workload, ("spec", "replicas")) or 0)))
+
+        deletes = any(map(deletes_volumes_when_scaled, (self._before, self._after)))
+        if not deletes or ordinals(self._before) <= ordinals(self._after):
+            return []
+        return [Refusal(str(victim), "the volumes of the removed pods would be deleted", "set whenScaled to Retain")]
 
     def _lasts(self, context: ExperimentContext, victim: Victim) -> bool:
         current = context.rest.find(self._named.path, Manifest)

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import msgspec
-
 from evenkeel.chaos.context.application import DEPLOYMENT, STATEFUL_SET, api_path
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
+from evenkeel.chaos.faults.changes.edit import Manifest
+from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.experiment import Action
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
@@ -27,15 +27,11 @@ _ACTIONS = {
 
 
 def why_not_scalable(context: ExperimentContext) -> str:
-    """Return why the application can't be scaled down and back without harm, or an empty string.
-
-    Source: Kubernetes documentation, "StatefulSets", on the retention of PersistentVolumeClaims.
-    """
+    """Return why the application can't be scaled down and back without harm, or an empty string."""
     app = context.applications[0]
     if app.kind not in _ACTIONS:
         return f"Chaos Toolkit scales only Deployments and StatefulSets, and {app} is neither"
-    spec = msgspec.json.decode(context.rest.request("GET", api_path(app)))["spec"]
-    if spec.get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") == "Delete":
+    if deletes_volumes_when_scaled(context.rest.get(api_path(app), Manifest)):
         return f"{app} deletes the volumes of a pod when it is scaled down, which can't be undone"
     return ""
 
