@@ -23,7 +23,7 @@ NOT_OUR_PROSE = {
     "defects.py": {"condition.message"},
     "helm.py": {"message"},
     # These are labels from a closed set, which the same constants write and read.
-    "measurement.py": {"hole.reason"},
+    "probe_results.py": {"hole.reason"},
     "configuration.py": {"soft_reason"},
     "rolling_update.py": {"mark.what"},
 }

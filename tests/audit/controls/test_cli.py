@@ -97,7 +97,7 @@ def test_a_failed_control_is_exit_code_1_and_names_file_and_line(run: Run) -> No
         (("audit", "good.yaml", "--policy", "waivers.yaml"), "unknown control 'APP-112'"),
         (("audit", "good.yaml", "--policy", "none.yaml"), "none.yaml: No such file"),
         (("audit", "good.yaml", "--kubeconfig", "kubeconfig"), "only one of these can be checked"),
-        (("audit", "--kubeconfig", "none"), "kubeconfig none: No such file or directory"),
+        (("audit", "--kubeconfig", "none"), "/none: No such file or directory"),
         (("audit", "--kubeconfig", "kubeconfig", "--context", "y"), "no context 'y'; choose from x"),
         (("audit", "--kubeconfig", "kubeconfig"), "https://127.0.0.1:1 can't be reached: Connection refused"),
         (("audit", "--snapshot", "good.yaml"), "good.yaml: not a snapshot"),
