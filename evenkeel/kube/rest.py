@@ -6,7 +6,8 @@ Every API request that changes a cluster goes through this module, as does all h
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from http import HTTPStatus
 from typing import Any, TypeVar
 from urllib.parse import quote, urlencode
 
@@ -14,12 +15,14 @@ import msgspec
 from urllib3.exceptions import HTTPError, ProtocolError, SSLError
 
 from evenkeel.base.inputs.limits import LimitError
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.client import Client, Response, connect
 from evenkeel.kube.objects.base import ObjectList
 
 T = TypeVar("T")
 TIMEOUT_S = 5.0
+CONFLICT_TIMEOUT_S = 10.0  # for an object that others keep changing
 POLL_TIMEOUT_S = 1.0  # for callers that poll several times per second
 FAILOVER_DELAY_S = 0.2  # until a load balancer switches to another API server
 WATCH_CACHE_QUERY = {"resourceVersion": "0"}  # served from the watch cache, which is cheap and does not need etcd
@@ -213,6 +216,17 @@ class Rest:
             except RestError as error:
                 if error.status != 409:  # 409: the first request succeeded, and a replacement has the name
                     raise
+
+
+def retry_on_conflict(change: Callable[[], None]) -> None:
+    """Call `change`, which reads an object and then writes that version, again while other writes come in between."""
+    for _ in attempts(CONFLICT_TIMEOUT_S, every_s=0.1):
+        try:
+            return change()
+        except RestError as error:
+            if error.status != HTTPStatus.CONFLICT:
+                raise
+    return change()
 
 
 def resource_path(kind: str, namespace: str, *names: str) -> str:

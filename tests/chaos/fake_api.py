@@ -194,6 +194,12 @@ class FakeApi:
             case "PUT" | "PATCH":
                 if path not in self.objects:
                     return 404, {"message": "not found"}
+                if method == "PUT" and path.startswith(LEASES):
+                    stored = self.objects[path]["metadata"]
+                    if body["metadata"].get("resourceVersion") != stored.get("resourceVersion"):
+                        return 409, {"message": "the object has been modified"}
+                    self.version += 1
+                    stored["resourceVersion"] = str(self.version)
                 merged = self.objects[path].get("spec", {}) | body["spec"]
                 self.objects[path]["spec"] = {key: value for key, value in merged.items() if value is not None}
                 return 200, self.objects[path]

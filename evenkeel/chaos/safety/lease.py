@@ -19,7 +19,7 @@ from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.chaos.safety.run_namespace import NAMESPACE, created_by_a_run
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.cluster import VersionedLease
-from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path
+from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path, retry_on_conflict
 
 logger = logging.getLogger("evenkeel.lease")
 
@@ -65,13 +65,16 @@ class RunLease:
         except RestError as error:
             if error.status != 409:
                 raise
-            lease = self._rest.get(self._path, VersionedLease)
-            if lease.spec.holder_identity not in (None, "", self._holder):
-                refuse_if_held(self._rest, lease)
-            self._write("PUT", self._path, lease.metadata.resource_version)
+            retry_on_conflict(self._take_existing)  # this run's own renewal may come between the read and the write
         if self._renewal_thread is None or not self._renewal_thread.is_alive():
             self._renewal_thread = threading.Thread(target=self._renew, name="lease-renewal", daemon=True)
             self._renewal_thread.start()
+
+    def _take_existing(self) -> None:
+        lease = self._rest.get(self._path, VersionedLease)
+        if lease.spec.holder_identity not in (None, "", self._holder):
+            refuse_if_held(self._rest, lease)
+        self._write("PUT", self._path, lease.metadata.resource_version)
 
     def stop_renewing(self) -> None:
         """Stop the background renewal. The Lease then expires after its duration, unless `release` deletes it first."""

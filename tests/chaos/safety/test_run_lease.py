@@ -88,3 +88,15 @@ def test_run_holds_the_lease_from_its_first_experiment_to_its_last(
     finally:
         safety_session.end(cluster)
     assert LEASE not in api.objects
+
+
+def test_a_run_keeps_its_lease_if_its_own_renewal_comes_between_two_requests(api: FakeApi, rest: Rest) -> None:
+    def renew() -> None:
+        tonight.renew()
+
+    tonight = RunLease(rest, "tonight")
+    tonight.take()
+    tonight.stop_renewing()
+    api.before_request[f"PUT {LEASE}"] = renew
+    tonight.take()
+    assert api.changed.count(f"PUT {LEASE}") == 3  # the renewal, the conflict, and the second attempt

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import secrets
 from base64 import b64encode
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from http import HTTPStatus
 from typing import Any
 
 import msgspec
 
-from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
@@ -30,9 +28,8 @@ from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube import api_resources
 from evenkeel.kube.api_resources import ApiResource
 from evenkeel.kube.merging import value_at, with_value
-from evenkeel.kube.rest import Rest, RestError
+from evenkeel.kube.rest import Rest, RestError, retry_on_conflict
 
-CONFLICT_TIMEOUT_S = 10.0  # for an object that others keep changing
 PATCHED = "patched"
 
 
@@ -115,7 +112,7 @@ class Patch(Fault):
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the object. Raises `UnprovenError` if the patch, or a part of it, would have no effect."""
         named = self._named
-        _despite_conflicts(lambda: self._dry_run(context.rest))
+        retry_on_conflict(lambda: self._dry_run(context.rest))
         return Victim(
             named.kind,
             named.name,
@@ -131,7 +128,7 @@ class Patch(Fault):
         return rollback(edit.undo, f"restore {victim}", context.cluster, arguments)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        _despite_conflicts(lambda: self._apply(context.rest))
+        retry_on_conflict(lambda: self._apply(context.rest))
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Return how far the patch has taken effect, without any value of the object."""
@@ -229,13 +226,3 @@ def _has(stored: Any, wanted: Any) -> bool:
 
 def _names(fields: Iterable[Field]) -> str:
     return ", ".join(map(".".join, fields))
-
-
-def _despite_conflicts(change: Callable[[], None]) -> None:
-    for _ in attempts(CONFLICT_TIMEOUT_S, every_s=0.1):
-        try:
-            return change()
-        except RestError as error:
-            if error.status != HTTPStatus.CONFLICT:
-                raise
-    return change()
