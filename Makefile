@@ -140,30 +140,33 @@ test-unit: $(READY) prober
 
 # A phase of tests that fails does not stop the later ones.
 test:
-	@status=0; times=; for phase in setup lint test-computing test-waiting test-timed test-lab; do \
-	began=$$SECONDS; outcome=passed; $(MAKE) --no-print-directory $$phase || { outcome=FAILED; status=1; }; \
+	@status=0; times=; for phase in setup lint test-waiting test-timed test-lab test-computing; do \
+	began=$$SECONDS; outcome=passed; $(MAKE) --no-print-directory $$phase $$([ $$phase != setup ] || echo --jobs=3) \
+	|| { outcome=FAILED; status=1; }; \
 	times+=$$(printf '\n%-15s %5d s  %s' $$phase $$((SECONDS - began)) $$outcome); \
 	[[ $$outcome = passed || $$phase = test-* ]] || break; done; \
 	printf '%s\n%-15s %5d s\n' "$$times" total $$SECONDS; exit $$status
 
-PHASE := $(PYTHON_HERE) -m pytest tests --durations 15
+PHASE := $(PYTHON_HERE) -m pytest --durations 15
+# Each process needs 20 s to collect all tests. tests/conftest.py makes sure that a file names the markers that it uses.
+files_with = $$(grep -rlF --include='test_*.py' '$(1)' tests | sort)
 NO_CLUSTER := not (lab or nightly or kind)
 WAITS := integration(waits=True)
 
 # The tests of a file stay together, because they share its servers.
 test-computing: $(READY) prober
-	$(PHASE) -m "$(NO_CLUSTER) and not timed and not $(WAITS)" -n logical --dist loadfile $(ARGS)
+	$(PHASE) tests -m "$(NO_CLUSTER) and not timed and not $(WAITS)" -n logical --dist loadfile $(ARGS)
 
 # Two to a CPU leave it some idle time. A prober that waits 0.25 s for a CPU makes its experiment `unknown`.
 test-waiting: $(READY) prober
-	$(PHASE) -m "$(NO_CLUSTER) and not timed and $(WAITS)" --dist worksteal --maxprocesses 16 \
+	$(PHASE) $(call files_with,waits=True) -m "$(NO_CLUSTER) and not timed and $(WAITS)" --dist worksteal --maxprocesses 16 \
 	-n $$($(PYTHON_HERE) -c 'from evenkeel.base.cpus import usable_cpus; print(2 * usable_cpus())') $(ARGS)
 
 test-timed: $(READY) prober
-	$(PHASE) -m "$(NO_CLUSTER) and timed" $(ARGS)
+	$(PHASE) $(call files_with,mark.timed) -m "$(NO_CLUSTER) and timed" $(ARGS)
 
 test-lab: $(READY) prober
-	$(PHASE) -m "lab and not nightly" $(ARGS)
+	$(PHASE) $(call files_with,mark.lab) -m "lab and not nightly" $(ARGS)
 
 # Never part of `make test`: it needs Docker or Podman, and breaks a cluster that may be yours.
 test-kind: $(READY) prober

@@ -6,6 +6,8 @@ import os
 import re
 from collections.abc import Generator, Iterator
 from contextlib import contextmanager
+from functools import cache
+from pathlib import Path
 
 import pytest
 from hypothesis import settings
@@ -55,12 +57,25 @@ def pytest_collection() -> Generator[None, object, object]:
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
+        if (text := _phase_marker(item)) and text not in _source(item.path):
+            raise pytest.UsageError(f"{item.nodeid}: write `{text}` in its own file, or `make test` would not find it")
         if item.get_closest_marker("flaky"):
             raise pytest.UsageError(f"{item.nodeid}: use `rerun_if_cpu_starved(reason=...)` instead of `flaky`")
         if item.get_closest_marker("rerun_if_cpu_starved"):
             _allow_rerun(item)
         if (nightly := item.get_closest_marker("nightly")) and nightly.kwargs.get("part") not in PARTS:
             raise pytest.UsageError(f"{item.nodeid}: give `nightly` a part, one of {', '.join(PARTS)}")
+
+
+_source = cache(Path.read_text)
+
+
+def _phase_marker(item: pytest.Item) -> str:
+    """Return the text by which the Makefile finds the files of this test's phase, if it does so."""
+    for name in ("lab", "timed"):
+        if item.get_closest_marker(name):
+            return f"mark.{name}"
+    return "waits=True" if any(mark.kwargs.get("waits") for mark in item.iter_markers("integration")) else ""
 
 
 def _allow_rerun(item: pytest.Item) -> None:

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import ast
+import hashlib
+import json
 import re
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 
@@ -22,14 +25,28 @@ def control_keywords(custom_suite_dirs: Iterable[Path] = ()) -> frozenset[str]:
     """Return all words in the string literals of the controls and of the engine, and in the catalogue of products.
 
     Anything that a control or a recognizer searches for occurs there, in whichever package it is, so no list has to be
-    maintained. The first call takes a few seconds.
+    maintained. The first call in an installation takes a few seconds.
     """
     return _built_in_keywords().union(*map(_words_of_code, custom_suite_dirs))
 
 
 @cache
 def _built_in_keywords() -> frozenset[str]:
-    return _words_of_code(Path(evenkeel.__path__[0])) | _words_of_code(suites.SUITES_DIR) | _words(search_terms())
+    return (
+        _cached_words_of_code(Path(evenkeel.__path__[0])) | _words_of_code(suites.SUITES_DIR) | _words(search_terms())
+    )
+
+
+def _cached_words_of_code(folder: Path) -> frozenset[str]:
+    """Keep the words beside the bytecode, where only those can change them who can change the code."""
+    digest = hashlib.sha256(b"".join(file.read_bytes() for file in sorted(folder.rglob("*.py")))).hexdigest()
+    cache_file = folder / "__pycache__" / "keywords.json"
+    with suppress(OSError, ValueError, KeyError):  # also while another process is writing it
+        return frozenset(json.loads(cache_file.read_bytes())[digest])
+    words = _words_of_code(folder)
+    with suppress(OSError):
+        cache_file.write_text(json.dumps({digest: sorted(words)}))
+    return words
 
 
 def _words_of_code(folder: Path) -> frozenset[str]:

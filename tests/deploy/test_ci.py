@@ -18,9 +18,11 @@ import yaml
 from evenkeel.base.result.model import Control, Finding, Run, Verdict
 from evenkeel.cli import annotations
 from evenkeel.kube.artifacts import pypi
+from evenkeel.kube.artifacts.conda import Package
 from tests.deploy import helm
 from tests.deploy.test_chart import EVERYTHING
 from tests.documentation.test_documents import command_line
+from tests.programs import conda_program
 
 pytestmark = pytest.mark.integration
 
@@ -29,7 +31,9 @@ ROOT = Path(__file__).parents[2]
 CI = ROOT / "deploy" / "ci"
 FILES = [CI / "github/action.yml", CI / "github/nightly.yml", CI / "gitlab.yml", CI / "Jenkinsfile"]
 SCHEMAS = {"github-actions": "github/action.yml", "gitlab-ci": "gitlab.yml"}
-ACTIONLINT = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.12"
+ACTIONLINT = Package(
+    name="actionlint", version="1.7.12", sha256="1fff5ee0d83045ef90104ca83f52b4c44feb4ab2036fc7903fe9733f50721209"
+)
 
 
 def assert_options_exist(words: list[str]) -> None:
@@ -110,11 +114,9 @@ def test_github_action_audits_annotates_and_reports(tmp_path: Path) -> None:
 
 
 def test_workflows_pass_actionlint() -> None:
-    lint = [executable] if (executable := shutil.which("actionlint")) else ["go", "run", ACTIONLINT]
-    if shutil.which(lint[0]) is None:
-        pytest.skip("there is neither actionlint nor Go on this machine")
+    lint = conda_program("actionlint", ACTIONLINT).path
     workflows = [CI / "github/pull-request.yml", CI / "github/nightly.yml"]
-    result = subprocess.run([*lint, *workflows], cwd=ROOT, capture_output=True, text=True, check=False)
+    result = subprocess.run([lint, *workflows], cwd=ROOT, capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stdout + result.stderr
 
 

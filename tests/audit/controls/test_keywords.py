@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 import evenkeel
-from evenkeel.audit.keywords import control_keywords
+from evenkeel.audit.keywords import _cached_words_of_code, control_keywords
 from evenkeel.kube.snapshot.redaction import Redaction, is_redacted
 
 pytestmark = pytest.mark.integration
@@ -74,3 +74,10 @@ def test_a_weak_password_is_no_keyword(word: str, redaction: Redaction) -> None:
 
 def test_the_password_in_a_url_is_hidden_even_if_it_is_a_keyword(redaction: Redaction) -> None:
     assert re.fullmatch(r"amqp://bus:hidden\w*@rabbitmq:5672", redaction.text("amqp://bus:rabbitmq@rabbitmq:5672"))
+
+
+def test_cached_keywords_follow_a_change_of_the_code(tmp_path: Path) -> None:
+    (tmp_path / "__pycache__").mkdir()
+    for word in ("one", "two", "two"):
+        (tmp_path / "control.py").write_text(f"WORD = {word!r}")
+        assert _cached_words_of_code(tmp_path) == {word}

@@ -33,7 +33,8 @@ from tests.model.simulation.builders import app, controller_reference, nodes
 ROOT = Path(__file__).parents[3]
 KUBEADM = profile.load("kubeadm")
 INCIDENTS = {
-    file.stem: yaml.safe_load(file.read_text()) for file in sorted(ROOT.glob("tests/model/simulation/incidents/*.yaml"))
+    file.stem: yaml.load(file.read_text(), yaml.CSafeLoader)
+    for file in sorted(ROOT.glob("tests/model/simulation/incidents/*.yaml"))
 }
 LIVE = [name for name, incident in INCIDENTS.items() if incident["expect"]["input"] == "snapshot"]
 DECLARED = [name for name in INCIDENTS if name not in LIVE]
