@@ -40,7 +40,7 @@ def _built_in_keywords() -> frozenset[str]:
 def _cached_words_of_code(folder: Path) -> frozenset[str]:
     """Keep the words beside the bytecode, where only those can change them who can change the code."""
     digest = hashlib.sha256(b"".join(file.read_bytes() for file in sorted(folder.rglob("*.py")))).hexdigest()
-    cache_file = folder / "__pycache__" / "keywords.json"
+    cache_file = folder / "__pycache__" / "keywords.cache"
     with suppress(OSError, ValueError, KeyError):  # also while another process is writing it
         return frozenset(json.loads(cache_file.read_bytes())[digest])
     words = _words_of_code(folder)
