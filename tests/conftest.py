@@ -72,6 +72,8 @@ _source = cache(Path.read_text)
 
 def _phase_marker(item: pytest.Item) -> str:
     """Return the text by which the Makefile finds the files of this test's phase, if it does so."""
+    if item.get_closest_marker("nightly"):
+        return ""
     for name in ("lab", "timed"):
         if item.get_closest_marker(name):
             return f"mark.{name}"

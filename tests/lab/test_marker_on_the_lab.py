@@ -11,7 +11,7 @@ from evenkeel.kube import kubeconfig
 from evenkeel.lab.lab import Lab
 from tests.packaging.test_custom_controls import run
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
 
 TEST = """
 import pytest
