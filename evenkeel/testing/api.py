@@ -98,6 +98,8 @@ class Chaos:
         cluster. The test fails if the fault is refused or not proven, if a stop condition triggers, or if the cluster
         does not become healthy. An outage does not fail it: measure that with a client, and assert on it.
 
+        The block of a rollout lasts at least until that has finished.
+
         Blocks nest. Their blast radii are combined, and the outer one waits for the health of what both have hit.
 
         Args:

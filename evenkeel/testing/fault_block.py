@@ -102,7 +102,7 @@ class FaultBlock:
     def stop(self) -> None:
         """Roll the fault back and wait for a healthy cluster now, instead of at the end of the block."""
         __tracebackhide__ = True
-        _finish_measurement(self._block)
+        _complete(self._block)
         self._block.stop()
 
 
@@ -122,7 +122,7 @@ def entered(
             if start:
                 _inject(block)
             yield FaultBlock(block)
-            _finish_measurement(block)
+            _complete(block)
     except (pytest.skip.Exception, pytest.xfail.Exception):
         # A skip must not hide what went wrong, such as a rollback that failed.
         if not (block.run.problems or block.run.trigger or result_of(block).verdict == Verdict.FAIL):
@@ -148,11 +148,16 @@ def _inject(block: Block) -> None:
     progress.report(f"{block.run.experiment.name} is in place")
 
 
-def _finish_measurement(block: Block) -> None:
-    """Keep the rollback from ending an outage that the policy's objectives are to judge."""
+def _complete(block: Block) -> None:
+    """Keep the rollback from ending a rollout that has only begun, or an outage that the policy is to judge."""
+    __tracebackhide__ = True
     run = block.run
-    if run.settings.must_survive and not run.recovered and run.times.proven < run.times.rollback_started == NEVER:
+    if run.recovered or not run.times.proven < run.times.rollback_started == NEVER:
+        return
+    if run.settings.must_survive:
         block.wait_for_recovery()
+    elif run.fault.is_gradual:
+        FaultBlock(block).wait_for_recovery()
 
 
 def result_of(block: Block) -> Experiment:

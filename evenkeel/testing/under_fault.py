@@ -108,7 +108,7 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
                 fault.wait_for_recovery()
                 may_stop.wait(2 * (runs.timeout_s + INTERVAL_S))  # by then, one of two runs is late
             finally:
-                fault.stop()  # a run may hang until the rollback
+                fault._block.stop()  # a run may hang until the rollback
         except BaseException as error:
             ended.set_exception(error)
         else:

@@ -124,6 +124,18 @@ def test_a_revision_is_rolled_out_and_leaves_no_trace(
     assert TAG_ANNOTATION not in server.kubectl("get", f"{kind},pods,controllerrevisions", "-o", "json")
 
 
+def test_an_empty_block_lets_its_rollout_replace_every_pod(
+    server: ApiServer, deploy: Deploy, request: pytest.FixtureRequest
+) -> None:
+    settings = deploy("Deployment", minReadySeconds=1)
+    app = settings.applications[0].name
+    before = {name for name in server.kubectl("get", "pods", "-o", "name").split() if app in name}
+    with Chaos(settings, request).fault("rolling-update"):
+        pass
+    assert before
+    assert before.isdisjoint(server.kubectl("get", "pods", "-o", "name").split())
+
+
 def test_several_workloads_are_hit_at_once(server: ApiServer, deploy: Deploy, request: pytest.FixtureRequest) -> None:
     first, second = deploy("Deployment"), deploy("Deployment")
     apps = (*first.applications, *second.applications)

@@ -88,6 +88,7 @@ class Fault(ABC):
     timing: Timing = Timing()
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()
+    is_gradual: bool = False  # its proof is only its beginning, so a block that ended there would test nothing
     persistence: Persistence | None = None  # None for an event, such as a kill, as opposed to a state
     finish: Callable[[ExperimentContext, Victim, BlockEnd], None] | None = None
     """A function that completes the proof at the end of the block, while stop conditions still apply. It raises

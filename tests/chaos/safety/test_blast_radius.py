@@ -126,3 +126,18 @@ def test_evenkeels_own_pods_are_not_listed() -> None:
     manifest = msgspec.to_builtins(pod("probe-1-x", "a", owner=""))
     manifest["metadata"]["labels"] = {"app.kubernetes.io/managed-by": "evenkeel"}
     assert affected_names([msgspec.convert(manifest, Pod)]) == []
+
+
+@pytest.mark.parametrize(
+    ("other", "is_affected"),
+    [
+        pytest.param(Footprint(nodes=["b", "c"]), True, id="the other nodes are down"),
+        pytest.param(Footprint(uids=["db-1-b"]), False, id="one pod is frozen"),
+        pytest.param(Footprint(uids=["db-1-a", "db-1-b"]), False, id="both hit the same pod"),
+        pytest.param(Footprint(uids=["db-1-a", "db-1-b", "db-1-c"], max_pods=1), False, id="a slow rollout"),
+        pytest.param(Footprint(uids=["db-1-a", "db-1-b", "db-1-c"], max_pods=2), True, id="a fast rollout"),
+    ],
+)
+def test_the_blast_radii_of_simultaneous_faults_add_up(other: Footprint, is_affected: bool) -> None:
+    pods = [pod(f"db-1-{node}", node) for node in "abc"]
+    assert bool(affected([NODE_A], pods, [service("db", *pods)], [other])) == is_affected

@@ -165,6 +165,7 @@ class RollingUpdate(Fault):
     }
     application_targets = tuple(targets)
     aims = (NamedWorkloads,)
+    is_gradual = True
     requirements = Requirements(
         permissions=(
             Permission("patch", "deployments", "apps", APP_NAMESPACE),
