@@ -87,10 +87,7 @@ def image(
 
     def recipe(artifacts: Artifacts, scratch: Path, progress: Progress) -> Recipe:
         library = scratch / _LIBRARY
-        stdlib = Path(sysconfig.get_path("stdlib"))
-        shutil.copytree(stdlib, library, ignore=_NOT_COPIED, symlinks=False)
-        # The originals, because those of a relocatable Python find their libraries by relative paths.
-        own_modules = [stdlib / module.relative_to(library) for module in library.rglob("*.so")]
+        shutil.copytree(sysconfig.get_path("stdlib"), library, ignore=_NOT_COPIED, symlinks=False)
         for dependency in dependency_closure(distribution):
             if install_own is None or dependency.name != distribution:
                 _copy(dependency, library / "site-packages")
@@ -102,14 +99,14 @@ def image(
         )
         python = Path(sys.executable).resolve()
         copied = {str(_HOME / f.relative_to(scratch)): File(source=f) for f in scratch.rglob("*") if f.is_file()}
-        extensions = [file for pattern in ("*.so", "*.so.*") for file in (library / "site-packages").rglob(pattern)]
         name, code = program
         return Recipe(
             reference=reference,
             files={
                 **copied,
-                **shared_libraries(artifacts, python, *extensions, bundled_dir=scratch),
-                **shared_libraries(artifacts, python, *own_modules),
+                **shared_libraries(
+                    artifacts, python, *library.rglob("*.so"), *library.rglob("*.so.*"), bundled_dir=scratch
+                ),
                 "/usr/local/bin/python3": File(source=python),
                 f"/usr/local/bin/{name}": File(text=f"#!/usr/local/bin/python3\n{code}"),
             },
