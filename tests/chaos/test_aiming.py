@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
 
@@ -34,9 +33,8 @@ Failed = pytest.fail.Exception
 
 
 @pytest.fixture
-def chaos(settings: Settings, request: pytest.FixtureRequest) -> Iterator[Chaos]:
-    yield Chaos(replace(settings, app_url=""), request)
-    request.node.user_properties.clear()  # the refused experiments must not count for this run's own verdict
+def chaos(settings: Settings, request: pytest.FixtureRequest) -> Chaos:
+    return Chaos(replace(settings, app_url=""), request)
 
 
 @pytest.fixture(autouse=True)

@@ -185,7 +185,6 @@ def test_clients_around_and_within_a_fault(api: FakeApi, settings: Settings, req
             assert not around.succeeding()
         with pytest.raises(Failed, match="TypeError"), chaos.client(partial(len), timeout_s=1):
             pass
-    request.node.user_properties.clear()
     assert around.during(drain).succeeded == within.succeeded == 0
     assert around.during(drain).failed == around.failed > 0
     assert around.during(drain).max_outage_s > drain.times.rollback_started - drain.times.proven
@@ -198,5 +197,4 @@ def test_an_outage_that_only_a_client_sees_stops_the_fault(
     client = chaos.client(lambda: not api.cordoned(), name="search")
     with pytest.raises(Failed, match="search has been out"), client, chaos.fault("node-drain"):
         time.sleep(30)
-    request.node.user_properties.clear()
     assert api.cordoned() == []

@@ -29,7 +29,6 @@ def test_each_request_has_its_figures_for_a_fault(
             eventually(lambda: not load.succeeding(), within_s=30)
             shop.failing = "none"
         eventually(load.succeeding, within_s=30)
-    request.node.user_properties.clear()
     assert load.request(CHECKOUT).during(drain).errors == {"status 503": load.failed}
     assert load.during(drain).request(PRODUCT).success_rate == 1
     assert load.max_outage_s >= load.request(CHECKOUT).max_outage_s > 0
