@@ -127,7 +127,7 @@ def test_a_revision_is_rolled_out_and_leaves_no_trace(
 def test_an_empty_block_lets_its_rollout_replace_every_pod(
     server: ApiServer, deploy: Deploy, request: pytest.FixtureRequest
 ) -> None:
-    settings = deploy("Deployment", minReadySeconds=1)
+    settings = deploy("Deployment")
     app = settings.applications[0].name
     before = {name for name in server.kubectl("get", "pods", "-o", "name").split() if app in name}
     with Chaos(settings, request).fault("rolling-update"):
