@@ -31,4 +31,4 @@ class LoadBlock(Block):
         """The scenario waits for what its next step needs."""
 
     def _clean_up(self) -> None:
-        """The rest of the journal belongs to the load test."""
+        """Remove nothing: the load test still needs its namespace, and removes it when it ends."""

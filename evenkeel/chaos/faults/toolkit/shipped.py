@@ -76,7 +76,7 @@ def _has_its_replicas(context: ExperimentContext) -> bool:
 
 
 def _has_steady_state(context: ExperimentContext) -> bool:
-    """Return whether there is an application whose pods a selector finds, and that no other fault keeps unhealthy."""
+    """Return whether the hypothesis applies. It needs a workload with a selector, which no other fault has hit."""
     return any(not (app.is_known_by_pods or context.is_hit_by_others(app)) for app in context.applications[:1])
 
 
