@@ -75,7 +75,7 @@ def _run_suites(suite_args: Sequence[str], custom_suites: Sequence[Path] = (), *
     progress = Progress(sys.stdout)
     folders = [str(folder.absolute()) for folder in custom_suites]
     arguments = [
-        suite_runner.conftest_option(folders),
+        *suite_runner.conftest_options(folders),
         "--no-summary",
         "-pno:cacheprovider",
         *(f"-p{part}" for part in plugin.PARTS),

@@ -64,9 +64,12 @@ def run_suites(
         return int(pytest.main([*isolated, *with_full_flags(options), *folders], plugins=[watcher, *plugins]))
 
 
-def conftest_option(folders: Sequence[str]) -> str:
-    """Return the pytest option that loads only the conftest files of the absolute `folders` with custom controls."""
-    return f"--confcutdir={os.path.commonpath(folders)}" if folders else "--noconftest"
+def conftest_options(folders: Sequence[str]) -> list[str]:
+    """Return the pytest options that load only the conftest files of the absolute `folders` with custom controls."""
+    if folders:
+        return [f"--confcutdir={os.path.commonpath(folders)}"]
+    # Otherwise pytest would still scan every directory above the suites, such as site-packages.
+    return ["--noconftest", f"--confcutdir={suites.SUITES_DIR}"]
 
 
 @dataclass
@@ -107,7 +110,7 @@ def audit(
     watcher = SessionWatcher()
     folders = [str(folder.absolute()) for folder in custom_suites]
     arguments = [
-        conftest_option(folders),
+        *conftest_options(folders),
         "--capture=no",
         "--no-summary",  # pytest's output is discarded
         "-q",
@@ -118,7 +121,8 @@ def audit(
         *options,
         *([f"--run-dir={run_dir}"] if run_dir is not None else []),
     ]
-    plugins = [*plugins, CustomSuitesCheck(custom_suites)]
+    if custom_suites:
+        plugins = [*plugins, CustomSuitesCheck(custom_suites)]
     stdout = io.StringIO()
     stderr = io.StringIO()
     with (
