@@ -30,6 +30,10 @@ TOOLCHAIN_SHA256 = {
 _PROXY = "https://proxy.golang.org"
 _PROGRESS_INTERVAL_S = 30.0
 _BYTES_PER_COMPILER = 2 << 30  # what one `go build` action may take; linking kube-apiserver is the largest
+# These 280 generated packages only forward calls, and compile a third faster without optimization.
+_UNOPTIMIZED = [
+    f"k8s.io/client-go/{name}/..." for name in ("applyconfigurations", "informers", "kubernetes", "listers")
+]
 
 
 class Toolchain:
@@ -47,7 +51,8 @@ class Toolchain:
             "GOWORK": "off",
             "GOTOOLCHAIN": "local",
             "GO111MODULE": "on",
-            "GOGC": "400",  # trades memory for speed; `build_parallelism` accounts for it
+            "GOGC": "off",  # trades memory for speed; `build_parallelism` accounts for it
+            "GOMEMLIMIT": str(_BYTES_PER_COMPILER * 3 // 4),
         }
         if self._cache_dir is not None:
             subdirectories = {"GOCACHE": "build", "GOPATH": "path", "XDG_CONFIG_HOME": "config"}
@@ -96,6 +101,7 @@ class Toolchain:
         cores = build_parallelism(usable_cpus(), psutil.virtual_memory().available)
         # The linker strips debug information, so the compiler need not generate it.
         argv = ["build", "-v", "-p", str(cores), "-trimpath", "-gcflags=all=-dwarf=false"]
+        argv += [f"-gcflags={pattern}=-dwarf=false -N -l" for pattern in _UNOPTIMIZED]
         argv += [f"-ldflags={binary.package}={binary.linker_flags()}" for binary in destinations]
         with tempfile.TemporaryDirectory(dir=next(iter(destinations.values())), prefix=".") as output_dir:
             if error_message := self._run_build(module, [*argv, f"-o={output_dir}/"], packages, progress):
@@ -119,6 +125,7 @@ class Toolchain:
         list_command = [self._go, "list", "-deps", *packages]
         total = len(subprocess.run(list_command, cwd=module, env=env, capture_output=True, check=False).stdout.split())
         command = [self._go, *argv, *packages]
+        env["GOMAXPROCS"] = "1"  # there is a compiler for each CPU, and more threads would only contend
         with subprocess.Popen(command, cwd=module, env=env, stderr=subprocess.PIPE, text=True) as process:
             assert process.stderr is not None
             for line in process.stderr:
