@@ -138,11 +138,13 @@ test-unit: $(READY) prober
 	EVENKEEL_UNIT_TESTS=1 $(PYTHON_HERE) -m pytest tests -q -n logical --dist loadfile \
 	-m "not (integration or timed or lab or nightly or kind)" $(ARGS)
 
-# A phase of tests that fails does not stop the later ones.
-test:
-	@status=0; times=; for phase in setup lint test-waiting test-timed test-lab test-computing; do \
-	began=$$SECONDS; outcome=passed; $(MAKE) --no-print-directory $$phase $$([ $$phase != setup ] || echo --jobs=3) \
-	|| { outcome=FAILED; status=1; }; \
+# The lab is built in the CPU time that the first phases leave idle. `setup` waits for that build, or repeats a failed one
+# to show its error. A phase of tests that fails does not stop the later ones.
+test: $(READY)
+	@set -m; nice -n 19 $(MAKE) --no-print-directory artifacts </dev/null >/dev/null 2>&1 & set +m; \
+	trap 'kill -INT %1 2>/dev/null || true' EXIT; \
+	status=0; times=; for phase in lint prober test-waiting test-timed setup test-lab test-computing; do \
+	began=$$SECONDS; outcome=passed; $(MAKE) --no-print-directory $$phase || { outcome=FAILED; status=1; }; \
 	times+=$$(printf '\n%-15s %5d s  %s' $$phase $$((SECONDS - began)) $$outcome); \
 	[[ $$outcome = passed || $$phase = test-* ]] || break; done; \
 	printf '%s\n%-15s %5d s\n' "$$times" total $$SECONDS; exit $$status
@@ -152,15 +154,16 @@ PHASE := $(PYTHON_HERE) -m pytest --durations 15
 files_with = $$(grep -rlF --include='test_*.py' '$(1)' tests | sort)
 NO_CLUSTER := not (lab or nightly or kind)
 WAITS := integration(waits=True)
+CPUS := $$($(PYTHON_HERE) -c 'from evenkeel.base.cpus import usable_cpus; print(usable_cpus())')
 
-# The tests of a file stay together, because they share its servers.
+# The tests of a file stay together, because they share its servers. The extra worker computes while another waits for one.
 test-computing: $(READY) prober
-	$(PHASE) tests -m "$(NO_CLUSTER) and not timed and not $(WAITS)" -n logical --dist loadfile $(ARGS)
+	$(PHASE) tests -m "$(NO_CLUSTER) and not timed and not $(WAITS)" -n $$(($(CPUS) + 1)) --dist loadfile $(ARGS)
 
 # Two to a CPU leave it some idle time. A prober that waits 0.25 s for a CPU makes its experiment `unknown`.
 test-waiting: $(READY) prober
 	$(PHASE) $(call files_with,waits=True) -m "$(NO_CLUSTER) and not timed and $(WAITS)" --dist worksteal --maxprocesses 16 \
-	-n $$($(PYTHON_HERE) -c 'from evenkeel.base.cpus import usable_cpus; print(2 * usable_cpus())') $(ARGS)
+	-n $$((2 * $(CPUS))) $(ARGS)
 
 test-timed: $(READY) prober
 	$(PHASE) $(call files_with,mark.timed) -m "$(NO_CLUSTER) and timed" $(ARGS)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import re
 from collections.abc import Generator, Iterator
@@ -22,6 +23,9 @@ from tests.nightly_parts import PARTS
 
 # Watchdogs that tests start must find the rollback actions that tests define.
 os.environ[EXTRA_PACKAGES_VARIABLE] = "tests"
+
+# With the default of 700 new objects, the garbage collector takes a tenth of this process's time.
+gc.set_threshold(50_000)
 
 # The time that one example takes depends more on the machine's other work than on the code.
 settings.register_profile("shared-machine", deadline=None)

@@ -47,6 +47,7 @@ def run(
     def run_pytest(arguments: str, body: str = KILL) -> tuple[int, str]:
         Path("e2e/test_it.py").write_text(f"import os, shutil\ndef test_it(chaos):\n    {body}\n")
         isolated = ["--disable-plugin-autoload", "--import-mode=importlib", "--assert=plain", "-pevenkeel.plugin"]
+        isolated.append("-pno:unraisableexception")  # it would scan the whole heap of this process several times
         with imported_afresh([str(tmp_path)]):
             code = pytest.main([*isolated, "-rs", "--profile=lab", f"--app-url={api.url}/healthz", *arguments.split()])
         return code, "".join(capsys.readouterr())

@@ -36,7 +36,7 @@ from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.testing import Chaos
 from tests import apiserver
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration
 
 Failed = pytest.fail.Exception
 READY = {"conditions": [{"type": "Ready", "status": "True"}]}

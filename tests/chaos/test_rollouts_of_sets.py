@@ -29,7 +29,7 @@ from tests import apiserver
 from tests.apiserver import ApiServer
 from tests.chaos.fake_api import node
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration
 
 RUNNING = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}
 Deploy = Callable[..., Settings]

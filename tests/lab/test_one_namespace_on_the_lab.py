@@ -53,16 +53,8 @@ def contents(lab: Lab) -> list[str]:
     ]
 
 
-@pytest.mark.parametrize(
-    "fault",
-    [
-        "pod-kill",
-        *(
-            pytest.param(name, marks=pytest.mark.nightly(part="faults"))
-            for name in ("rolling-update", "node-pods-kill", "surplus-pod")
-        ),
-    ],
-)
+@pytest.mark.nightly(part="faults")
+@pytest.mark.parametrize("fault", ["pod-kill", "rolling-update", "node-pods-kill", "surplus-pod"])
 def test_a_pod_fault_is_measured_from_inside_and_leaves_nothing(lab: Lab, command: list[str], fault: str) -> None:
     before = contents(lab)
     done = subprocess.run(

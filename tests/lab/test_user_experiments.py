@@ -21,13 +21,13 @@ OWN_METHODS = {
     "own-scaling": python("chaosk8s.deployment.actions.scale_deployment", name="web", replicas=2, ns="reference"),
     "own-cordon": python("chaosk8s.node.actions.cordon_node", name="worker-3"),
 }
-SHIPPED = [
+NIGHTLY = [
     pytest.param(name, marks=pytest.mark.nightly(part="experiments"))
-    for name in ("terminate-pods", "drain-node", "scale-down")
+    for name in ("own-termination", "terminate-pods", "drain-node", "scale-down")
 ]
 
 
-@pytest.mark.parametrize("name", [*OWN_METHODS, *SHIPPED])
+@pytest.mark.parametrize("name", ["own-scaling", "own-cordon", *NIGHTLY])
 def test_the_action_is_measured_verified_and_rolled_back(
     lab: Lab, slow_host_policy: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str
 ) -> None:

@@ -17,6 +17,7 @@ from evenkeel.kube.kubernetes_yaml import load_documents
 from evenkeel.kube.objects.base import INTERNAL_PREFIX
 from evenkeel.kube.snapshot import manifests
 from tests.audit.regressions.test_base import application, git
+from tests.base.policy.shop import evenkeel
 from tests.sources.conftest import renderers  # noqa: F401
 from tests.sources.files import write
 from tests.sources.test_environments import CHART
@@ -33,11 +34,6 @@ def checkout(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     git("init")
 
 
-def evenkeel(*arguments: str) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-P", "-m", "evenkeel", *arguments]
-    return subprocess.run(command, capture_output=True, text=True, check=False)
-
-
 def contents(directory: Path) -> dict[Path, bytes]:
     return {file: file.read_bytes() for file in directory.rglob("*") if file.is_file()}
 
@@ -50,7 +46,7 @@ def test_a_committed_git_directory_runs_nothing(tmp_path: Path, command: list[st
     write(Path("deploy"), {"HEAD": "1" * 40, "config": config, "objects/x": "", "refs/x": ""})
     git("add", "--all")
     git("commit", "--message=planted")
-    assert evenkeel(*command, "deploy").returncode in (0, 1)
+    assert evenkeel(*command, "deploy").exit_code in (0, 1)
     assert not (tmp_path / "ran").exists()
 
 
@@ -121,7 +117,7 @@ def test_a_link_out_of_the_tree_is_a_clear_error(tmp_path: Path, link: str, targ
     Path(link).symlink_to(target)
     before = contents(tmp_path / "outside")
     result = evenkeel(*command.split())
-    assert result.returncode == 4
+    assert result.exit_code == 4
     assert f"the link {link} leaves the repository" in result.stderr
     assert "outside-canary" not in result.stdout + result.stderr
     assert contents(tmp_path / "outside") == before
@@ -244,7 +240,7 @@ UNREADABLE: dict[str, dict[str, str]] = {
 def test_what_cannot_be_read_does_not_pass(name: str) -> None:
     write(Path("app"), UNREADABLE[name])
     result = evenkeel("audit", "app", "--strict")
-    assert result.returncode == 1, result.stdout
+    assert result.exit_code == 1, result.stdout
     assert "not evaluated" in result.stdout.lower()
 
 
@@ -264,11 +260,11 @@ UNKNOWN_OPERATOR = "{apiVersion: example.com/v1, kind: FooCluster, metadata: {na
 def test_a_run_that_evaluated_no_service_neither_passes_nor_exits_with_zero(manifest: str) -> None:
     Path("deploy/web.yaml").write_text(manifest)
     result = evenkeel("audit", "deploy")
-    assert result.returncode == 5
+    assert result.exit_code == 5
     assert "PASS" not in result.stdout
 
 
 @pytest.mark.integration
 def test_an_environment_of_jobs_does_not_fail_beside_one_with_services() -> None:
     write(Path("app"), {"prod-eu/web.yaml": application(), "prod-us/job.yaml": CRON_JOB})
-    assert evenkeel("audit", "app").returncode == 0
+    assert evenkeel("audit", "app").exit_code == 0
