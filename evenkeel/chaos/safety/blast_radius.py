@@ -35,8 +35,15 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
     uids: Collection[str] = ()
     namespace: str = ""  # set if all of them are in one namespace, so that no cluster-wide list is needed
     max_pods: float = math.inf  # the fault picks at most this many of them
+    scaled_down_by: int = 0  # so many of `max_pods` are removed once, whereas a rollout goes on to the next ones
     max_nodes: float = math.inf  # the fault picks at most this many of `nodes`
     budgets: Sequence[PodDisruptionBudget] = ()  # honoured, because the pods are evicted
+
+    def remaining(self, pods: Iterable[Pod]) -> Footprint:
+        """Return what an injected fault can still hit. `pods` are all that exist in its namespace now."""
+        left = sum(self.includes(pod) and not pod.metadata.deletion_timestamp for pod in pods)
+        removed = min(self.scaled_down_by, max(len(self.uids) - left, 0))
+        return msgspec.structs.replace(self, max_pods=self.max_pods - removed)
 
     def covers(self, pods: Sequence[Pod]) -> bool:
         """Return whether all of `pods` can be unavailable at once."""
@@ -115,7 +122,7 @@ def _read_slices(rest: Rest, namespace: str, confined: bool) -> list[EndpointSli
 
 def affected(
     footprints: Sequence[Footprint],
-    pods: Iterable[Pod],
+    pods: Sequence[Pod],
     slices: Iterable[EndpointSlice],
     others: Sequence[Footprint] = (),
     under_test: str = "",
@@ -126,6 +133,7 @@ def affected(
     footprints of the faults that are in place at the same time. The workload `under_test`, such as
     "DaemonSet shop/agent", is a service whatever its kind.
     """
+    others = [other.remaining(pods) for other in others]
     ready = [pod for pod in pods if pod.ready]
     groups = _pods_by_service_port(ready, slices)
     # A Service that also selects other pods, such as one for metrics, must not hide the loss of a whole workload.

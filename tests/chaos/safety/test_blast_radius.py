@@ -141,3 +141,10 @@ def test_evenkeels_own_pods_are_not_listed() -> None:
 def test_the_blast_radii_of_simultaneous_faults_add_up(other: Footprint, is_affected: bool) -> None:
     pods = [pod(f"db-1-{node}", node) for node in "abc"]
     assert bool(affected([NODE_A], pods, [service("db", *pods)], [other])) == is_affected
+
+
+@pytest.mark.parametrize(("left", "max_pods", "is_affected"), [("ab", 1, False), ("a", 1, True), ("ab", 2, True)])
+def test_a_pod_that_a_scale_down_has_removed_counts_once(left: str, max_pods: int, is_affected: bool) -> None:
+    scale_down = Footprint(uids=["db-1-a", "db-1-b", "db-1-c"], max_pods=max_pods, scaled_down_by=1)
+    pods = [pod(f"db-1-{node}", node) for node in left]
+    assert bool(affected([NODE_A], pods, [service("db", *pods)], [scale_down])) == is_affected

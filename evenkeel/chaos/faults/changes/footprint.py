@@ -50,13 +50,14 @@ def _of_pods(pods: Iterable[Pod], namespace: str = "", max_pods: float = math.in
 
 
 def _of_workload(context: ExperimentContext, old: Workload, new: Workload, changed: set[str]) -> Footprint:
-    pods = context.pods(old.namespace, old.spec.selector)
+    pods = [pod for pod in context.pods(old.namespace, old.spec.selector) if not pod.metadata.deletion_timestamp]
     if "spec.template" in changed and _leaves_a_service(context, old.namespace, old.spec.template, new.spec.template):
         return _of_pods(pods, old.namespace)
     kept = min(desired_replicas(old), desired_replicas(new))
     if changed & _ROLLOUT:  # the rollback is a rollout too, with the old strategy
         kept -= max(rollout_bounds(each).unavailable for each in (old, new))
-    return _of_pods(pods, old.namespace, desired_replicas(old) - kept if kept > 0 else math.inf)
+    hit = _of_pods(pods, old.namespace, desired_replicas(old) - kept if kept > 0 else math.inf)
+    return msgspec.structs.replace(hit, scaled_down_by=max(desired_replicas(old) - desired_replicas(new), 0))
 
 
 def _of_daemon_set(context: ExperimentContext, old: DaemonSet, new: DaemonSet, changed: set[str]) -> Footprint:
