@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import textwrap
 from collections.abc import Callable
 from contextlib import nullcontext, suppress
 
@@ -25,10 +26,12 @@ def line_writer(config: pytest.Config) -> Callable[[str], None]:
     except OSError:
         return lambda _: None
     config.add_cleanup(file.close)
+    width = reporter._tw.fullwidth - len(" . [100%]")
 
     def write(line: str) -> None:
+        text = textwrap.fill(printable(redact.text(line)), width, subsequent_indent="  ", break_on_hyphens=False)
         with suppress(OSError, ValueError):  # a closed terminal must not prevent a rollback
-            file.write(f"\n{printable(redact.text(line))} ")  # pytest has begun a line, and ends it with the outcome
+            file.write(f"\n{text} ")  # pytest has begun a line, and ends it with the outcome
             file.flush()
 
     return write

@@ -97,7 +97,7 @@ def _steps(run: ExperimentRun) -> list[Line]:
         (times.injected, f"{name} begins: {victim.kind} {victim.name}".rstrip(": ")),
         (NEVER if run.trigger is None else run.trigger.at, f"{name} meets a stop condition"),
         (NEVER if run.injection.journal_entry is None else times.rollback_finished, f"{name} is rolled back"),
-        (times.healthy, f"{name} is over, and the cluster is healthy"),
+        (times.healthy, f"{name} is over" + ("" if run.is_nested else ", and the cluster is healthy")),
         (times.proven, f"{name} is proven"),
     ]
     return [Line(at, "fault", text) for at, text in steps if at < NEVER]
