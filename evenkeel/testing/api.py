@@ -134,8 +134,8 @@ class Chaos:
         For a workload, the block begins when its controller has seen the patch, and with 0 replicas when its pods are
         gone. The rollback restores only the fields that the patch changed. Until then, their values are in a private
         file in the state directory. The test fails if the patch changes nothing, if the API server ignores a part of
-        it, or if something else reverts it. Disruption budgets don't limit a patch, and a new template reaches the pods
-        only as the workload's update strategy says.
+        it, or if something else reverts it. Disruption budgets don't limit a patch. A new template reaches the pods
+        as the workload's update strategy says, and the test fails if it reaches none.
 
         The object must be cluster-scoped, a workload, or in the namespace of `app` or one of `disruption.namespaces`.
         The blast radius is computed for a workload's replicas and template, a Service's selector, a budget's limits, a
@@ -165,6 +165,7 @@ class Chaos:
         until the rollout has finished, and then for a healthy cluster; `FaultBlock.wait_for_recovery` can wait longer.
         The test fails if that times out, if a stop condition triggers, or if nothing has happened to the application's
         pods 30 seconds after the code ends. Once a fault may explain their changes, its spec must have changed too.
+        What a HorizontalPodAutoscaler does is no change.
 
         Args:
             app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.

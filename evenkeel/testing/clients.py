@@ -58,12 +58,6 @@ class Figures:
         self._read = read  # its argument says whether to wait for the calls in flight
         self._fault = fault
 
-    @staticmethod
-    def of(name: str, calls: Iterable[Call]) -> Figures:
-        """Return the figures of calls that were recorded elsewhere."""
-        history = CallHistory.of(calls)
-        return Figures(name, lambda _: history)
-
     def __repr__(self) -> str:
         try:
             span = self._span(wait=False)

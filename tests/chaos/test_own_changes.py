@@ -370,6 +370,34 @@ def test_pods_that_the_test_replaces_are_a_change(shop: Shop, chaos: Chaos, resu
     assert result()["verdict"] == "pass"
 
 
+@pytest.mark.parametrize(("manager", "verdict"), [("kube-controller-manager", "unknown"), ("kubectl", "pass")])
+def test_scaling_is_a_change_unless_the_autoscaler_did_it(
+    shop: Shop, chaos: Chaos, result: Callable[[], Any], manager: str, verdict: str
+) -> None:
+    with suppress(Failed), chaos.observe(app=shop.app):
+        scale = shop.read(f"{shop.deployment}/scale") | {"spec": {"replicas": 1}}
+        shop.rest.request("PUT", f"{shop.deployment}/scale", {"fieldManager": manager}, scale)
+        shop.roll_out()
+    assert result()["verdict"] == verdict
+
+
+def test_a_client_that_starts_before_the_observed_change_must_work(shop: Shop, chaos: Chaos) -> None:
+    with chaos.observe(app=shop.app):
+        with pytest.raises(Failed), chaos.client(lambda: False, timeout_s=0.5):
+            pass
+        shop.roll_out()
+
+
+def test_a_template_that_reaches_no_pod_is_unproven(
+    shop: Shop, chaos: Chaos, result: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Patch, "timing", Timing(settle_s=0, verify_timeout_s=1))
+    shop.rest.merge(f"{shop.deployment}/status", {"status": {"observedGeneration": 3}})  # as a paused one reports it
+    with pytest.raises(Failed, match="patched template"), chaos.patched(f"deploy/{shop.app}", {"spec": NEW_TEMPLATE}):
+        pass
+    assert result()["verdict"] == "unknown"
+
+
 def test_an_upgrade_that_reaches_no_pod_is_unproven(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:
     with pytest.raises(Failed), chaos.observe(app=shop.app):
         shop.rest.merge(shop.deployment, {"metadata": {"labels": {"chart": "2"}}})

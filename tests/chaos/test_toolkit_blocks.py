@@ -81,6 +81,11 @@ def test_a_hypothesis_that_deviates_after_the_block_fails_the_test(chaos: Chaos,
     assert log()[-2:] == ["deviated", "rollback"]
 
 
+def test_a_file_whose_cordon_others_undo_does_not_pass(api: FakeApi, chaos: Chaos, tmp_path: Path) -> None:
+    with pytest.raises(Failed, match="no longer in place"), chaos.fault(logging_file(tmp_path)):
+        api.objects["/api/v1/nodes/worker-1"]["spec"]["unschedulable"] = False
+
+
 def test_a_continuous_hypothesis_is_evaluated_during_the_block(chaos: Chaos, tmp_path: Path) -> None:
     def deviate_for_a_while() -> None:
         Path("broken").touch()

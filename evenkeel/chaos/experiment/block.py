@@ -54,7 +54,7 @@ _stacks: dict[tuple[str, ...], _Stack] = {}
 
 def is_any_fault_in_effect() -> bool:
     """Return whether an open block has injected its fault, and has not seen the cluster healthy since."""
-    times = [block.run.times for stack in _stacks.values() for block in stack.blocks]
+    times = [block.run.times for stack in _stacks.values() for block in stack.blocks if block.run.fault.is_injected]
     return any(each.injected < NEVER and each.healthy == NEVER for each in times)
 
 

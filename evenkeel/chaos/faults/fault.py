@@ -88,6 +88,7 @@ class Fault(ABC):
     timing: Timing = Timing()
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()
+    is_injected: bool = True  # False if its block begins undisturbed, and the test itself makes the change
     is_gradual: bool = False  # its proof is only its beginning, so a block that ended there would test nothing
     persistence: Persistence | None = None  # None for an event, such as a kill, as opposed to a state
     finish: Callable[[ExperimentContext, Victim, BlockEnd], None] | None = None

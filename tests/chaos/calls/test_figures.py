@@ -44,7 +44,7 @@ def unmeasured(subject: Figures) -> set[str]:
 
 
 def test_failures_count_from_the_injection_until_the_effects_end() -> None:
-    client = Figures.of("get", calls(fails=lambda at: at in (5, 10.5, 24.5, 35)))
+    client = figures(calls(fails=lambda at: at in (5, 10.5, 24.5, 35)))
     assert (client.failed, client.during(FAULT).errors) == (4, {"refused": 2})
     assert "4 of 400" in repr(client)
     assert [(target.failed, target.budget_s) for target in targets(client, TIMES)] == [(2, None)]

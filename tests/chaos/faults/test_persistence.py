@@ -11,9 +11,9 @@ from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.testing import Chaos
 from tests.chaos.fake_api import FakeApi
 
-# Their rollbacks repair or clean up after something that has happened once. A skew lasts as long as its process.
+# Their rollbacks repair or clean up after something that has happened once.
 EVENTS = {
-    *("clock-skew", "control-plane-loss", "endpoint-loss", "etcd-member-loss", "etcd-restore", "node-reboot"),
+    *("control-plane-loss", "endpoint-loss", "etcd-member-loss", "etcd-restore", "node-reboot"),
     *("rolling-update", "surplus-pod", "terminate-pods", "whole-cluster-power-cut"),
 }
 

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import time
-from typing import Any
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import Application, api_path
 from evenkeel.chaos.context.experiment_context import ExperimentContext, is_rolling_out
+from evenkeel.chaos.faults.changes.edit import Manifest
 from evenkeel.chaos.faults.fault import BlockEnd, Evidence, Fault, Timing, UnprovenError
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Steps, Until
@@ -17,6 +17,7 @@ from evenkeel.chaos.history.cluster_history import History
 from evenkeel.chaos.history.follower import MAX_SETTLING_S, Follower
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, allow
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.merging import without
 from evenkeel.kube.rest import RestError
 
 POLL_S = 0.5
@@ -27,6 +28,7 @@ class ObservedChange(Fault):
 
     title = "observe a change"
     targets = {"application": "the application that the test changes"}
+    is_injected = False
     requirements = Requirements(permissions=allow("list", "pods", "", APP_NAMESPACE))
     timing = Timing(observe_s=(0, MAX_SETTLING_S), healthy_within_s=60)
 
@@ -35,7 +37,7 @@ class ObservedChange(Fault):
         self.finish = self._finish
         self.observers = (Steps(self._steps), Until(self._is_over))
         self._follower: Follower | None = None
-        self._specs: dict[Application, Any] = {}
+        self._before: dict[Application, Manifest] = {}
         self._began = 0.0
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
@@ -44,7 +46,7 @@ class ObservedChange(Fault):
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         apps = context.applications
-        self._specs = {app: _spec(context, app) for app in apps}
+        self._before = {app: context.rest.get(api_path(app), Manifest) for app in apps}
         selectors = {_key(app): context.about(app).workload().spec.selector for app in apps}
         self._follower = Follower(context.rest, History(selectors), nodes=not context.cluster.confined_to)
         self._follower.start()
@@ -72,7 +74,7 @@ class ObservedChange(Fault):
         if unfinished:
             raise ClusterError(f"timed out after {end.timeout_s:g} s waiting for the end of the change: {unfinished}")
         raise UnprovenError(
-            f"nothing happened to the pods of {victim}, apart from what faults did; "
+            f"nothing happened to the pods of {victim}, apart from what faults or its autoscaler did; "
             "check that the change is not in place already, and that it concerns this application"
         )
 
@@ -82,14 +84,18 @@ class ObservedChange(Fault):
             self._follower.stop()
 
     def _was_changed(self, context: ExperimentContext, app: Application, next_fault: float) -> bool:
-        """Return whether its pods have changed, and a fault is not the only explanation. Faults restore the spec."""
+        """Return whether its pods have changed in a way that no fault or autoscaler explains."""
         assert self._follower is not None
         with self._follower.lock:
             history = self._follower.history
-            lost_pods = any(loss.service == _key(app) and loss.began.at < next_fault for loss in history.losses)
-        if lost_pods and not context.is_hit_by_others(app):
+            losses = [loss for loss in history.losses if loss.service == _key(app) and loss.began.at < next_fault]
+        before, now = self._before[app], context.rest.get(api_path(app), Manifest)
+        if _may_have_been_autoscaled(before, now):
+            losses = [loss for loss in losses if loss.superseded or loss.evicted or not loss.deleted]
+            before, now = (without(each, [("spec", "replicas")]) for each in (before, now))
+        if losses and not context.is_hit_by_others(app):
             return True
-        return history.pods_changed > self._began and _spec(context, app) != self._specs[app]
+        return history.pods_changed > self._began and now.get("spec") != before.get("spec")  # faults restore the spec
 
     def _unfinished(self, context: ExperimentContext, since: float) -> str:
         assert self._follower is not None
@@ -122,5 +128,11 @@ def _key(app: Application) -> str:
     return f"{app.namespace}/{app.name}"
 
 
-def _spec(context: ExperimentContext, app: Application) -> Any:
-    return context.rest.get(api_path(app), dict[str, Any]).get("spec")
+def _may_have_been_autoscaled(before: Manifest, now: Manifest) -> bool:
+    """Return whether a workload's spec was written, and a HorizontalPodAutoscaler was the last to set its replicas.
+
+    Source: Kubernetes documentation, "Server-Side Apply", on field management.
+    """
+    managers = {(each.get("manager"), each.get("subresource")) for each in now["metadata"].get("managedFields", ())}
+    was_written = now["metadata"].get("generation") != before["metadata"].get("generation")
+    return was_written and ("kube-controller-manager", "scale") in managers

@@ -10,6 +10,7 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
@@ -17,7 +18,7 @@ from evenkeel.chaos.faults.changes import edit
 from evenkeel.chaos.faults.changes.edit import Edit, Field, Manifest
 from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled, footprints
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, UnprovenError
+from evenkeel.chaos.faults.fault import BlockEnd, Evidence, Fault, Persistence, Timing, UnprovenError
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Until
 from evenkeel.chaos.faults.requirements import Requirements
@@ -29,8 +30,10 @@ from evenkeel.kube import api_resources
 from evenkeel.kube.api_resources import ApiResource
 from evenkeel.kube.merging import value_at, with_value
 from evenkeel.kube.rest import Rest, RestError, retry_on_conflict
+from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
 
 PATCHED = "patched"
+POLL_S = 0.5
 
 
 @dataclass(frozen=True)
@@ -93,6 +96,7 @@ class Patch(Fault):
         self._file = state_directory() / f"{secrets.token_hex(8)}.edit"
         self._before: Manifest = {}
         self._after: Manifest = {}
+        self._old_revisions: set[str] = set()
         scope = APP_NAMESPACE if confined_to and named.namespace == confined_to else named.namespace
         resource = named.resource
         needed = [Permission(verb, resource.name, resource.group, scope, named.name) for verb in ("get", "patch")]
@@ -107,6 +111,7 @@ class Patch(Fault):
             namespaces=lambda _: [namespace] if namespace and not named.workload else [],
         )
         self.persistence = Persistence(self._lasts)
+        self.finish = self._await_new_revision
         self.observers = (Until(_have_rolled_out),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
@@ -128,6 +133,8 @@ class Patch(Fault):
         return rollback(edit.undo, f"restore {victim}", context.cluster, arguments)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        if value_at(self._before, edit.TEMPLATE) != value_at(self._after, edit.TEMPLATE):
+            self._old_revisions = self._revisions(context)
         retry_on_conflict(lambda: self._apply(context.rest))
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
@@ -146,6 +153,24 @@ class Patch(Fault):
         if not deletes or ordinals(self._before) <= ordinals(self._after):
             return []
         return [Refusal(str(victim), "the volumes of the removed pods would be deleted", "set whenScaled to Retain")]
+
+    def _await_new_revision(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
+        """Raise `UnprovenError` unless a new template reaches a pod. The test may delete pods to bring that about."""
+        if not self._old_revisions or value_at(self._after, ("spec", "replicas")) == 0:
+            return
+        for _ in attempts(self.timing.verify_timeout_s, POLL_S):
+            end.check()
+            if self._revisions(context) - self._old_revisions:
+                return
+        raise UnprovenError(
+            f"no pod of {victim} has the patched template; see its events, and whether it is paused, or its update "
+            "strategy waits for pods to be deleted"
+        )
+
+    def _revisions(self, context: ExperimentContext) -> set[str]:
+        """Return the revisions of the workload's pods. If its controller labels none, each pod counts as one."""
+        pods = context.about(app).app_pods() if (app := self._named.workload) else []
+        return {next(filter(None, map(pod.labels.get, REVISION_LABELS)), pod.metadata.uid) for pod in pods}
 
     def _lasts(self, context: ExperimentContext, victim: Victim) -> bool:
         current = context.rest.find(self._named.path, Manifest)

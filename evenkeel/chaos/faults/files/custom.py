@@ -20,13 +20,14 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import catalogue, experiment_file
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.experiment import Experiment, calls_builtin_fault, from_document
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import Ending
 from evenkeel.chaos.faults.files import activities, evidence, execution
 from evenkeel.chaos.faults.files.footprint import CORDON_ACTIONS, SCALE_ACTIONS, footprints, is_bounded, selected_nodes
 from evenkeel.chaos.faults.nodes.eviction import cordon
 from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube import kubeconfig
@@ -111,12 +112,14 @@ class Custom(Fault):
         self._connection = activities.connection(document)
         self._connection += [setting for activity in calls for setting in activity.connection]
         self._has_started = False
+        self._has_ended = False
         self._method = [activity for activity in self._changes if activity.section == "method"]
         self._before: Evidence = {}
         if document.get("rollbacks"):
             self.timing = Timing(verify_timeout_s=PROOF_TIMEOUT_S)
         self.disruption = Disruption(footprints=self._footprints, namespaces=lambda _: sorted(self._namespaces))
-        self.checks = (Ending(lambda context, _: execution.finish(self._pending_path, context.checkpoint)),)
+        self.checks = (Ending(self._end),)
+        self.persistence = Persistence(self._lasts)
         if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # those may hit anything
             self.control_plane_targets = tuple(self.targets)
 
@@ -182,6 +185,13 @@ class Custom(Fault):
         """Run the first hypothesis and the method. The fault's `Ending` runs the rest, and reports what has failed."""
         self._has_started = True
         execution.start(self._document, self._path, context.cluster, self._pending_path, context.checkpoint)
+
+    def _lasts(self, context: ExperimentContext, victim: Victim) -> bool:
+        return self._has_ended or evidence.is_in_place(context.rest, self._method, victim.nodes)
+
+    def _end(self, context: ExperimentContext, victim: Victim) -> Check:
+        self._has_ended = True  # the file's own rollbacks may undo it now
+        return execution.finish(self._pending_path, context.checkpoint)
 
 
 @rollback_action("run-chaos-toolkit-rollbacks")

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.faults.files.activities import Activity, is_namespace_name
-from evenkeel.chaos.faults.files.footprint import footprint, is_bounded, selected_nodes
+from evenkeel.chaos.faults.files.footprint import SCALE_ACTIONS, footprint, is_bounded, selected_nodes, workload_path
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import resource_path
+from evenkeel.kube.objects.workload import Deployment
+from evenkeel.kube.rest import Rest, resource_path
 
 
 def read(context: ExperimentContext, method: Iterable[Activity], before: Evidence) -> Evidence:
@@ -30,6 +31,20 @@ def read(context: ExperimentContext, method: Iterable[Activity], before: Evidenc
 def shows_change(before: Evidence, after: Evidence) -> bool:
     """Return whether something that existed before is gone or has changed. What has only appeared proves nothing."""
     return any(after.get(key) != value for key, value in before.items())
+
+
+def is_in_place(rest: Rest, method: Iterable[Activity], nodes: Collection[str]) -> bool:
+    """Return whether the replica counts that `method` set, and its cordons of `nodes`, remain. Raises `RestError`."""
+    remains: dict[str, bool] = {}  # by object, so that a later activity overrides an earlier one
+    for activity in filter(is_bounded, method):
+        action, arguments = activity.function, activity.arguments
+        if action in SCALE_ACTIONS:
+            path = workload_path(action, arguments)
+            remains[path] = rest.get(path, Deployment).spec.replicas == int(arguments["replicas"])
+        elif action in ("cordon_node", "uncordon_node"):
+            selected = (node for node in selected_nodes(rest, arguments) if node.name in nodes)
+            remains |= {node.name: node.spec.unschedulable or action == "uncordon_node" for node in selected}
+    return all(remains.values())
 
 
 def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:

@@ -80,6 +80,12 @@ def selected_nodes(rest: Rest, arguments: Arguments) -> list[Node]:
     return [node for node in nodes if arguments.get("name") in (None, "", node.name)]
 
 
+def workload_path(action: str, arguments: Arguments) -> str:
+    """Return the API path of the workload that an action scales or rolls out."""
+    kind = SCALE_ACTIONS.get(action, "deployments")
+    return resource_path(f"apps/v1/{kind}", str(arguments["ns"]), str(arguments["name"]))
+
+
 def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
     if names := variable_names(arguments):
         raise ValueError(f"the value of {', '.join(names)} is known only when it runs")
@@ -109,8 +115,9 @@ def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
 
 def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
     namespace = str(arguments["ns"])
-    path = resource_path(f"apps/v1/{SCALE_ACTIONS.get(action, 'deployments')}", namespace, str(arguments["name"]))
-    workload = rest.get(path, Deployment)  # a StatefulSet has its selector in the same place
+    workload = rest.get(
+        workload_path(action, arguments), Deployment
+    )  # a StatefulSet has its selector in the same place
     pods = rest.items(resource_path("pods", namespace), Pod)
     uids = {pod.metadata.uid for pod in pods if matches(workload.spec.selector, pod.labels)}
     if action in SCALE_ACTIONS:

@@ -16,7 +16,7 @@ import msgspec
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections
 from evenkeel.chaos.faults.disruption import Disruption
-from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
+from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import During, SingleLeader
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Steps
@@ -46,6 +46,11 @@ def check_no_takeover(observation: Observation) -> list[Check]:
     return [checked("leader-stays", not changed, message)]
 
 
+def is_skewed(context: ExperimentContext, victim: Victim) -> bool:
+    """Return whether the component's clock has an offset. A process that was restarted has none."""
+    return any(context.cluster.clock_skew(victim.node, victim.name).values())
+
+
 class ClockSkew(Fault):
     """The clock of a component is wrong.
 
@@ -67,6 +72,7 @@ class ClockSkew(Fault):
     )
     disruption = Disruption(safeguards=(elections.require_standby,))
     timing = Timing(observe_s=(15, 60), healthy_within_s=60)
+    persistence = Persistence(is_skewed)
     observers = (Steps(elections.takeover_steps),)
     checks = (SingleLeader(), During(check_no_takeover, pollers=(LEASES,)))
 
@@ -80,7 +86,7 @@ class ClockSkew(Fault):
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         _, offset_s = SKEW_BY_TARGET[victim.target]
         context.cluster.skew_clock(victim.node, victim.name, offset_s)
-        if not any(context.cluster.clock_skew(victim.node, victim.name).values()):
+        if not is_skewed(context, victim):
             raise ClusterError(
                 f"can't shift the clock of {victim.name}: no process of that name was found on node {victim.node}; "
                 f"check where {victim.uid!r} runs"
