@@ -47,7 +47,7 @@ help:
 	'make clean    remove .venv and what tools left here; with CACHE=1 also the lab, if one is up, and what was built' \
 	'' \
 	'ARGS="…" passes options on: to evenkeel in make run, chaos and load, to pytest in make test.' \
-	'The first make builds those programs of the cluster that cannot be downloaded: 3 minutes on 2 cores, more for make nightly.' \
+	'The first make builds those programs of the cluster that cannot be downloaded: 6 minutes on 2 cores, more for make nightly.' \
 	'They are kept in $${EVENKEEL_CACHE:-$${XDG_CACHE_HOME:-~/.cache}/evenkeel}, so that later ones take seconds.'
 
 # The virtual environment, exactly as locked.
@@ -87,7 +87,7 @@ meanwhile: $(READY)
 	printf '%s\n' '' 'That was examples/classic-mistakes. For your own, in another terminal (this only reads):' \
 	'    $(VENV)/bin/evenkeel audit                     # the cluster of your kubeconfig' \
 	'    $(VENV)/bin/evenkeel audit DIR' '' \
-	'Now the lab is built, once: a Kubernetes cluster, in about 4 minutes on 2 cores.'; }
+	'Now the lab is built, once: a Kubernetes cluster, in about 6 minutes on 2 cores.'; }
 
 # The lab and its probes share the CPUs on which a pod must start within seconds, hence half the usual rate.
 run: $(READY) $(if $(on_lab),meanwhile artifacts) prober
