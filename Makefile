@@ -156,7 +156,7 @@ NO_CLUSTER := not (lab or nightly or kind)
 WAITS := integration(waits=True)
 CPUS := $$($(PYTHON_HERE) -c 'from evenkeel.base.cpus import usable_cpus; print(usable_cpus())')
 
-# The tests of a file stay together, because they share its servers. The extra worker computes while another waits for one.
+# The tests of a file stay together, because they share its servers. The extra worker uses the CPU while others wait.
 test-computing: $(READY) prober
 	$(PHASE) tests -m "$(NO_CLUSTER) and not timed and not $(WAITS)" -n $$(($(CPUS) + 1)) --dist loadfile $(ARGS)
 

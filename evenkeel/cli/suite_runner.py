@@ -65,7 +65,7 @@ def run_suites(
 
 
 def conftest_options(folders: Sequence[str]) -> list[str]:
-    """Return the pytest options that load only the conftest files of the absolute `folders` with custom controls."""
+    """Return the pytest options that limit conftest files to `folders`, the absolute paths of custom suites."""
     if folders:
         return [f"--confcutdir={os.path.commonpath(folders)}"]
     # Otherwise pytest would still scan every directory above the suites, such as site-packages.

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.selectors import matches
-from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
+from evenkeel.model.simulation.controllers.revisions import revision_of
 
 MAX_RECORDS = 20_000  # of each kind; the oldest are forgotten
 MAX_NEWS = 1_000
@@ -177,7 +177,7 @@ class History:
         if not services:
             self.remove_pod(uid, seen)
             return
-        revision = next((pod.labels[label] for label in REVISION_LABELS if label in pod.labels), "")
+        revision = revision_of(pod.labels)
         disruption = pod.status.condition("DisruptionTarget")
         state = _PodState(
             services=services,

@@ -40,7 +40,7 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
     budgets: Sequence[PodDisruptionBudget] = ()  # honoured, because the pods are evicted
 
     def remaining(self, pods: Iterable[Pod]) -> Footprint:
-        """Return what an injected fault can still hit. `pods` are all that exist in its namespace now."""
+        """Return this footprint less the pods that its scale-down has removed, given the namespace's current `pods`."""
         left = sum(self.includes(pod) and not pod.metadata.deletion_timestamp for pod in pods)
         removed = min(self.scaled_down_by, max(len(self.uids) - left, 0))
         return msgspec.structs.replace(self, max_pods=self.max_pods - removed)

@@ -74,7 +74,7 @@ class ObservedChange(Fault):
         if unfinished:
             raise ClusterError(f"timed out after {end.timeout_s:g} s waiting for the end of the change: {unfinished}")
         raise UnprovenError(
-            f"nothing happened to the pods of {victim}, apart from what faults or its autoscaler did; "
+            f"the test changed no pod of {victim} (faults and autoscaling do not count); "
             "check that the change is not in place already, and that it concerns this application"
         )
 
@@ -84,7 +84,7 @@ class ObservedChange(Fault):
             self._follower.stop()
 
     def _was_changed(self, context: ExperimentContext, app: Application, next_fault: float) -> bool:
-        """Return whether its pods have changed in a way that no fault or autoscaler explains."""
+        """Return whether the pods of `app` have changed in a way that no fault or autoscaler explains."""
         assert self._follower is not None
         with self._follower.lock:
             history = self._follower.history

@@ -30,7 +30,7 @@ from evenkeel.kube import api_resources
 from evenkeel.kube.api_resources import ApiResource
 from evenkeel.kube.merging import value_at, with_value
 from evenkeel.kube.rest import Rest, RestError, retry_on_conflict
-from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
+from evenkeel.model.simulation.controllers.revisions import revision_of
 
 PATCHED = "patched"
 POLL_S = 0.5
@@ -163,14 +163,14 @@ class Patch(Fault):
             if self._revisions(context) - self._old_revisions:
                 return
         raise UnprovenError(
-            f"no pod of {victim} has the patched template; see its events, and whether it is paused, or its update "
-            "strategy waits for pods to be deleted"
+            f"no pod of {victim} has the patched template; resume it if it is paused, delete a pod within the block "
+            "if its strategy is OnDelete, or else see its events"
         )
 
     def _revisions(self, context: ExperimentContext) -> set[str]:
         """Return the revisions of the workload's pods. If its controller labels none, each pod counts as one."""
         pods = context.about(app).app_pods() if (app := self._named.workload) else []
-        return {next(filter(None, map(pod.labels.get, REVISION_LABELS)), pod.metadata.uid) for pod in pods}
+        return {revision_of(pod.labels) or pod.metadata.uid for pod in pods}
 
     def _lasts(self, context: ExperimentContext, victim: Victim) -> bool:
         current = context.rest.find(self._named.path, Manifest)

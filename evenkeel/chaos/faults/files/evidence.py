@@ -34,7 +34,7 @@ def shows_change(before: Evidence, after: Evidence) -> bool:
 
 
 def is_in_place(rest: Rest, method: Iterable[Activity], nodes: Collection[str]) -> bool:
-    """Return whether the replica counts that `method` set, and its cordons of `nodes`, remain. Raises `RestError`."""
+    """Return whether workloads are still scaled, and `nodes` cordoned, as `method` left them. Raises `RestError`."""
     remains: dict[str, bool] = {}  # by object, so that a later activity overrides an earlier one
     for activity in filter(is_bounded, method):
         action, arguments = activity.function, activity.arguments

@@ -115,9 +115,8 @@ def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
 
 def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
     namespace = str(arguments["ns"])
-    workload = rest.get(
-        workload_path(action, arguments), Deployment
-    )  # a StatefulSet has its selector in the same place
+    path = workload_path(action, arguments)
+    workload = rest.get(path, Deployment)  # a StatefulSet has its selector in the same place
     pods = rest.items(resource_path("pods", namespace), Pod)
     uids = {pod.metadata.uid for pod in pods if matches(workload.spec.selector, pod.labels)}
     if action in SCALE_ACTIONS:

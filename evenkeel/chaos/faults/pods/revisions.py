@@ -29,7 +29,7 @@ from evenkeel.kube.snapshot.views.rollout import (
     pods_counted_for_surge,
     statefulset_bounds,
 )
-from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
+from evenkeel.model.simulation.controllers.revisions import revision_of
 
 TAG_ANNOTATION = controller_revisions.TAG_ANNOTATION
 POLLER_NAME = "revisions"
@@ -148,11 +148,7 @@ def replicas_by_revision(rest: Rest, namespace: str, *, timeout_s: float = TIMEO
         RestError: The ReplicaSets could not be listed.
     """
     replica_sets = _replica_sets(rest, namespace, timeout_s)
-    return {_revision(r.labels): 1 if r.spec.replicas is None else r.spec.replicas for r in replica_sets}
-
-
-def _revision(labels: Mapping[str, str]) -> str:
-    return next((labels[key] for key in REVISION_LABELS if key in labels), "")
+    return {revision_of(r.labels): 1 if r.spec.replicas is None else r.spec.replicas for r in replica_sets}
 
 
 def _replica_sets(rest: Rest, namespace: str, timeout_s: float = TIMEOUT_S) -> list[ReplicaSet]:
@@ -182,7 +178,7 @@ def read_state(context: ExperimentContext) -> RolloutState:
         old_ready=sum(pod.ready for pod in pods if TAG_ANNOTATION not in pod.annotations),
         new_pods=frozenset(pod.name for pod in new),
         new_ready=sum(pod.ready for pod in new),
-        total=pods_counted_for_surge(Counter(_revision(pod.labels) for pod in pods), desired),
+        total=pods_counted_for_surge(Counter(revision_of(pod.labels) for pod in pods), desired),
         missing=max(0, desired_replicas(workload) - len(pods)),
         kept=len(kept_pods(workload)),
     )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
 
 from msgspec import structs
@@ -59,3 +60,8 @@ def record_stuck_rollout(simulation: Simulation, owner: Owner) -> None:
     """Record that the owner's rollout never ends, with what last held up one of its pods."""
     unready_pod = Obstacle(ObstacleKind.ORDERED_STARTUP, owner.pods[0])
     simulation.timeline.blocked[owner] = simulation.timeline.obstacles.get(owner, unready_pod)
+
+
+def revision_of(labels: Mapping[str, str]) -> str:
+    """Return the revision in the labels of a pod or ReplicaSet, or an empty string if its controller sets none."""
+    return next((labels[key] for key in REVISION_LABELS if key in labels), "")
