@@ -165,7 +165,7 @@ class Chaos:
         until the rollout has finished, and then for a healthy cluster; `FaultBlock.wait_for_recovery` can wait longer.
         The test fails if that times out, if a stop condition triggers, or if nothing has happened to the application's
         pods 30 seconds after the code ends. Once a fault may explain their changes, its spec must have changed too.
-        What a HorizontalPodAutoscaler does is no change.
+        What a HorizontalPodAutoscaler or KEDA does is no change.
 
         Args:
             app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.

@@ -370,7 +370,9 @@ def test_pods_that_the_test_replaces_are_a_change(shop: Shop, chaos: Chaos, resu
     assert result()["verdict"] == "pass"
 
 
-@pytest.mark.parametrize(("manager", "verdict"), [("kube-controller-manager", "unknown"), ("kubectl", "pass")])
+@pytest.mark.parametrize(
+    ("manager", "verdict"), [("kube-controller-manager", "unknown"), ("keda", "unknown"), ("kubectl", "pass")]
+)
 def test_scaling_is_a_change_unless_the_autoscaler_did_it(
     shop: Shop, chaos: Chaos, result: Callable[[], Any], manager: str, verdict: str
 ) -> None:

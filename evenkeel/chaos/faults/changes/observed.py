@@ -21,6 +21,7 @@ from evenkeel.kube.merging import without
 from evenkeel.kube.rest import RestError
 
 POLL_S = 0.5
+AUTOSCALERS = frozenset({"kube-controller-manager", "keda"})  # as field managers; KEDA scales to and from zero itself
 
 
 class ObservedChange(Fault):
@@ -129,10 +130,11 @@ def _key(app: Application) -> str:
 
 
 def _may_have_been_autoscaled(before: Manifest, now: Manifest) -> bool:
-    """Return whether a workload's spec was written, and a HorizontalPodAutoscaler was the last to set its replicas.
+    """Return whether a workload's spec was written, and an autoscaler was the last to set its replicas.
 
     Source: Kubernetes documentation, "Server-Side Apply", on field management.
     """
-    managers = {(each.get("manager"), each.get("subresource")) for each in now["metadata"].get("managedFields", ())}
+    entries = now["metadata"].get("managedFields", ())
+    scalers = {each.get("manager") for each in entries if each.get("subresource") == "scale"}
     was_written = now["metadata"].get("generation") != before["metadata"].get("generation")
-    return was_written and ("kube-controller-manager", "scale") in managers
+    return was_written and not AUTOSCALERS.isdisjoint(scalers)
