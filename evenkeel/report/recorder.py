@@ -15,7 +15,7 @@ A pytest failure that no verdict accounts for is recorded as a failed control of
 
 from __future__ import annotations
 
-from collections.abc import Generator
+from collections.abc import Generator, Iterable
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, TypeVar, cast
@@ -217,15 +217,18 @@ class Recorder:
         for name, value in report.user_properties:
             if name == CONTROL_PROPERTY:
                 self.controls[test["name"]] = self._convert_result(value, Control)
-        control = self.controls.get(test["name"])
+        self._add_measurements(test["name"], report.user_properties)
+        self._save()
+
+    def _add_measurements(self, test: str, properties: Iterable[tuple[str, object]]) -> None:
+        control = self.controls.get(test)
         waived = control is not None and control.verdict is Verdict.WAIVED
-        for name, value in report.user_properties:
+        for name, value in properties:
             if name in MEASUREMENT_PROPERTIES:
                 result = self._convert_result(value, MEASUREMENT_PROPERTIES[name])
                 if waived and result.verdict is Verdict.FAIL:  # or the run would be FAIL with exit code 0
                     result = msgspec.structs.replace(result, verdict=Verdict.WAIVED)
                 self.measurements[name, result.name, result.target, result.started or ""] = result
-        self._save()
 
     @pytest.hookimpl(trylast=True)
     def pytest_sessionfinish(self, session: pytest.Session) -> None:
@@ -239,6 +242,9 @@ class Recorder:
             pytest.ExitCode.INTERNAL_ERROR,
         )
         state = State.INTERRUPTED if has_unevaluated or aborted else State.FINISHED
+        if aborted:
+            for item in session.items:  # the interrupted test has sent no report
+                self._add_measurements(failed_tests.name_of(item), item.user_properties)
         if aborted and not has_unevaluated:
             self.controls[_UNFINISHED.id] = _UNFINISHED
         self.assemble()

@@ -237,8 +237,9 @@ def test_it():
         raise KeyboardInterrupt
 def test_next(): ...
 """
-    session = run(tests)
+    session = run(tests, f"{ALLOW} --run-dir=out")
     assert (session.seen, session.outcomes, api.cordoned()) == (["interrupted"], {}, [])
+    assert [block["verdict"] for block in experiments()] == ["unknown"]
 
 
 def test_without_permission_a_marked_test_runs_once_and_the_summary_says_so(run: Run, api: FakeApi) -> None:

@@ -80,6 +80,7 @@ class Block:
         self._earlier_entries: frozenset[int] = frozenset()  # of the journal: they belong to enclosing blocks
         self._inner_runs: list[ExperimentRun] = []  # finished ones whose health was left to this block
         self._aborted = False  # nothing is left to do but the rollback
+        self._ended_by = ""  # an exception that leaves no time to wait for the recovery
         self._stopped = False
         self._endings = by_type(run.fault.checks, Ending)  # those that have not been taken yet
 
@@ -246,8 +247,9 @@ class Block:
         except StepError as error:
             if error.block is not self or not (self.run.problems or self.run.refusals):
                 raise
-        except (KeyboardInterrupt, SystemExit, GeneratorExit):
+        except (KeyboardInterrupt, SystemExit, GeneratorExit) as error:
             self._aborted = True
+            self._ended_by = type(error).__name__
             raise
         finally:
             if not (self._aborted or self._stack.signals):
@@ -259,8 +261,9 @@ class Block:
         with run.monitor.uninterrupted():
             if self._stack.signals:
                 run.monitor.cancel()  # ends a step in another thread
+            if cause := next(iter(self._stack.signals), self._ended_by):
                 run.interrupted = run.cut_short = True
-                run.problems.append(f"interrupted by {self._stack.signals[0]}")
+                run.problems.append(f"interrupted by {cause}")
             with self._stack.step_lock:
                 self._aborted = True
                 self._watching.close()

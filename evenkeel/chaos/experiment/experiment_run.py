@@ -65,7 +65,7 @@ class ExperimentRun(msgspec.Struct):
     times: FaultTimes = msgspec.field(default_factory=FaultTimes)
     recovered: bool = False  # without the rollback, as far as the fault lets anything recover
     cut_short: bool = False  # a client or a stop condition ended the observation before the recovery
-    interrupted: bool = False  # by a signal, so nobody waited for the recovery
+    interrupted: bool = False  # as by Ctrl-C, so nobody waited for the recovery
     trigger: Trigger | None = None  # the stop condition that had triggered when the block ended
 
     problems: list[str] = []  # reasons why the verdict can't be a pass, in order of occurrence
