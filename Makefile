@@ -35,7 +35,7 @@ help:
 	'              the whole architecture, one set of systems after the other; their leaders are killed' \
 	'make test     lint, the tests that need no cluster, then the whole path and the rollbacks on the lab' \
 	'make test-unit' \
-	'              the quick tests, which need neither root nor a network (about 2 minutes on 2 cores)' \
+	'              the quick tests, which need neither root nor a network (about 4 minutes on 2 cores)' \
 	'make test-kind' \
 	'              tests that break a kind cluster: the one of your current context, or one made for them' \
 	'make test-pythons' \
