@@ -25,7 +25,7 @@ from evenkeel.lab.machines.processes import run_on_host, start_daemon, stop_daem
 from evenkeel.lab.network import link_simulator
 from evenkeel.lab.spec import LabSpec
 
-_BURST_BYTES = 16_000  # more than one large frame, little enough that a second's average is the rate
+_BURST_BYTES = 1600  # one frame, as on a slow link: a larger bucket lets light traffic through at full speed
 _QUEUE_MS = 300  # packets that would queue longer are dropped, as in a router's short buffer
 _PROJECT = Path(__file__).parents[3]
 _COUNTS_FILE = "counts"  # the file to which the link simulator writes its counters

@@ -52,14 +52,16 @@ def inject_script(machine: Machine, netem: Netem) -> str:
     if netem.loss_percent:
         script.append(_loss_script(uplinks, netem.loss_percent))
     if qdisc := _qdisc_arguments(netem):
-        probe = machine.run(f"unshare --net tc qdisc add dev lo root {qdisc}")
+        probe = machine.run(f"mtu=1500; unshare --net tc qdisc add dev lo root {qdisc}")
         if probe.returncode:
             raise ClusterError(
                 f"node {machine.name}: the kernel has no {qdisc.partition(' ')[0]} queueing discipline, which this "
                 f"network fault needs: {last_line(probe.stderr)}. Install its extra modules (kernel-modules-extra, "
                 "linux-modules-extra)"
             )
-        script += [f"tc qdisc replace dev {device} root {qdisc}" for device in uplinks]
+        for device in uplinks:
+            script.append(f"mtu=$(ip -o link show dev {device} | sed 's/.* mtu //; s/ .*//')")
+            script.append(f"tc qdisc replace dev {device} root {qdisc}")
     return "\n".join(script)
 
 
@@ -109,13 +111,14 @@ def describe(netem: Netem) -> str:
 
 
 def _qdisc_arguments(netem: Netem) -> str:
-    """Return the arguments that follow `root` in the tc command, or an empty string if no qdisc is needed."""
+    """Return the arguments that follow `root` in the tc command, which may use `$mtu`; empty without a qdisc."""
     if netem.delay_ms or netem.corrupt_percent:
         arguments = ["netem"]
         arguments += [f"delay {2 * netem.delay_ms}ms {2 * netem.jitter_ms}ms"] if netem.delay_ms else []
         arguments += [f"corrupt {2 * netem.corrupt_percent}%"] if netem.corrupt_percent else []
         return " ".join([*arguments, *([f"rate {netem.rate_kbit}kbit"] if netem.rate_kbit else [])])
-    return f"tbf rate {netem.rate_kbit}kbit burst 16kb latency 300ms" if netem.rate_kbit else ""
+    # The bucket holds one frame with its headers. A larger one lets light traffic through at full speed.
+    return f"tbf rate {netem.rate_kbit}kbit burst $((mtu + 100)) latency 300ms" if netem.rate_kbit else ""
 
 
 def _loss_script(uplinks: list[str], percent: float) -> str:

@@ -13,7 +13,7 @@ from evenkeel.kube.clusters import vdso
 from evenkeel.kube.clusters.cluster import ClusterError, Netem
 from evenkeel.kube.clusters.nodes import clock, impairment, processes, services
 from evenkeel.kube.clusters.nodes.machine import Machine
-from tests.kube.clusters.nodes.namespaces import Machines
+from tests.kube.clusters.nodes.namespaces import ADDRESSES, Machines
 
 pytestmark = pytest.mark.integration
 
@@ -81,6 +81,18 @@ def test_random_packet_loss_is_applied_and_counted(machines: Machines, node_one:
     assert 0.1 < counters["lost"] / counters["met"] < 0.9
     node_one.check_output(impairment.rollback_script(node_one.node))
     assert impairment.packet_counters(node_one) == {}
+
+
+@pytest.mark.parametrize("mtu", [1500, 9001])
+def test_a_bandwidth_limit_delays_the_second_frame_and_drops_none(
+    machines: Machines, node_one: Machine, mtu: int
+) -> None:
+    assert machines.reachable("one")  # the neighbour's address is resolved now
+    node_one.check_output(f"ip link set eth0 mtu {mtu}")
+    node_one.check_output(impairment.inject_script(node_one, Netem(rate_kbit=4000)))
+    node_one.check_output(f"bash -c 'dd if=/dev/zero bs={mtu + 1000} count=1 > /dev/udp/{ADDRESSES['two']}/9'")
+    counters = impairment.packet_counters(node_one)
+    assert (counters["held back"] > 0, counters["dropped"]) == (True, 0)
 
 
 def test_service_without_a_unit_is_an_error(node_one: Machine) -> None:
