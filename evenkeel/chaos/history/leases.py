@@ -48,7 +48,7 @@ class ElectionPoller:
 
     A released Lease has no holder for only a fraction of a second. Two polls miss that, and the change then looks like
     a premature takeover. So when the holder has changed, or `leaseTransitions` grew by more than the polls show, the
-    intermediate versions are fetched with a watch request.
+    intermediate versions are fetched with a watch request, or else from etcd's earlier revisions.
     """
 
     def __init__(self, rest: Rest) -> None:
@@ -103,7 +103,7 @@ class ElectionPoller:
         """Return the versions of a Lease between two polls.
 
         Raises:
-            _HistoryExpiredError: The API server does not have them, for example because it started later.
+            _HistoryExpiredError: They are no longer stored.
             RestError: The API server does not respond.
         """
         query: dict[str, str | int] = {
@@ -120,10 +120,25 @@ class ElectionPoller:
             if election.version >= current.version:
                 return history
             history.append(election)
-        raise _HistoryExpiredError(
-            f"GET {LEASES_PATH}: "
-            f"the watch did not return the changes of Lease {current.name} since resourceVersion {last.version}"
-        )
+        return self._read_stored_history(last, current)
+
+    def _read_stored_history(self, last: Election, current: Election) -> list[Election]:
+        """Return the same from etcd, which keeps them for minutes. A watch sees nothing before its API server's start.
+
+        Source: Kubernetes documentation, "API Concepts", on `resourceVersionMatch=Exact`.
+        """
+        query = {"fieldSelector": f"metadata.name={current.name}", "resourceVersionMatch": "Exact"}
+        history: list[Election] = []
+        version = current.version
+        while True:
+            just_before = query | {"resourceVersion": str(version - 1)}
+            leases = self._rest.items(LEASES_PATH, VersionedLease, just_before, timeout_s=POLL_TIMEOUT_S)
+            earlier = _election(leases[0]) if leases else None
+            if earlier is None or not last.version <= earlier.version < version:
+                raise _HistoryExpiredError(f"GET {LEASES_PATH}: Lease {current.name} has no version before {version}")
+            if (version := earlier.version) == last.version:
+                return history[::-1]
+            history.append(msgspec.structs.replace(earlier, at=current.at, intermediate=True))
 
 
 def _election(lease: VersionedLease) -> Election:
