@@ -16,7 +16,6 @@ import re
 import resource
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 import psutil
@@ -25,7 +24,7 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from benchmarks.prober import serve  # noqa: E402
-from evenkeel.chaos.load.traffic import LocustProcess, Traffic  # noqa: E402
+from evenkeel.chaos.load.traffic import RunningTraffic, Traffic  # noqa: E402
 
 CONNECTIONS = 20
 _REQUEST_COUNT = re.compile(r"(\d+) requests in")
@@ -50,19 +49,18 @@ def wrk(program: str, url: str, seconds: float, reuse: bool) -> dict[str, float]
 
 def locust(url: str, seconds: float, reuse: bool) -> dict[str, float]:
     """Run Locust, and return its request count and CPU seconds while all users were active."""
-    with tempfile.TemporaryDirectory() as folder:
-        # The rate is unreachable, so each user sends its next request as soon as it has a response.
-        traffic = Traffic(
-            host=url.rstrip("/"),
-            per_user=10_000,
-            peak=10_000 * CONNECTIONS,
-            hold=seconds,
-            parameters={"path": "/", **({"reuse": True} if reuse else {})},
-        )
-        process = LocustProcess(traffic, Path(folder))
-        process.wait_started()
-        process.wait()
-        stats = [s for s in process.seconds()[1:-1] if s.users == CONNECTIONS]
+    # The rate is unreachable, so each user sends its next request as soon as it has a response.
+    traffic = Traffic(
+        host=url.rstrip("/"),
+        per_user=10_000,
+        peak=10_000 * CONNECTIONS,
+        hold=seconds,
+        parameters={"path": "/", **({"reuse": True} if reuse else {})},
+    )
+    process = RunningTraffic(traffic)
+    process.wait_started()
+    process.wait()
+    stats = [s for s in process.seconds()[1:-1] if s.users == CONNECTIONS]
     return {"requests": sum(s.ok for s in stats), "cpu_s": round(sum(s.cpu for s in stats), 2)}
 
 

@@ -7,18 +7,15 @@ waited would send less to a slow service, and so hide how slow it is (coordinate
 from __future__ import annotations
 
 import random
-import signal
 import time
 from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-import gevent
 from gevent.pool import Group, Pool
 from locust import FastHttpUser, events
-from locust.runners import LocalRunner, MasterRunner
+from locust.runners import MasterRunner
 
-import loadtests.record  # noqa: F401 - registers --record
 from loadtests.option import option
 
 option("--per-user", 5.0, "tasks per second of each user")
@@ -58,11 +55,9 @@ class PacedUser(FastHttpUser):
         self._next_due += self._interval_s
         return max(0.0, self._next_due - time.monotonic())
 
-    def on_start(self) -> None:
-        """Wait for this user's random start offset."""
-        time.sleep(max(0.0, self._next_due - time.monotonic()))
-
     def _start_task(self, task: Callable[[PacedUser], None]) -> None:
+        if (early_s := self._next_due - time.monotonic()) > 0:  # Locust does not wait before the first task
+            time.sleep(early_s)
         if not self._pending.full():
             _all_pending.add(self._pending.spawn(task, self))
             return
@@ -74,13 +69,6 @@ class PacedUser(FastHttpUser):
             exception=NotSentError(f"{self.options.max_pending} earlier request(s) of this user had no response yet"),
             context={},
         )
-
-
-@events.init.add_listener
-def _quit_on_sigterm(environment: Any, **_: Any) -> None:
-    """Handle SIGTERM from the start. Locust does so only once a load shape has ended, and dies at once before."""
-    if isinstance(environment.runner, LocalRunner):
-        gevent.signal_handler(signal.SIGTERM, environment.runner.quit)
 
 
 @events.quitting.add_listener

@@ -1,4 +1,4 @@
-"""Runs somebody else's locustfile at a constant number of users, and records every request.
+"""Runs a locustfile, at a constant number of users or with one of our load shapes, and records every request.
 
 `evenkeel.chaos.clients.traffic.locustfile` starts this script, with its settings as JSON in $EVENKEEL_LOCUST_CONFIG.
 The records go to an inherited file, one JSON array a line; `evenkeel.chaos.clients.traffic.recording` describes them.
@@ -14,10 +14,12 @@ import _thread
 import json
 import os
 import re
+import resource
 import signal
 import time
 import traceback
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -25,7 +27,8 @@ from urllib.parse import urlsplit
 STATUS_INTERVAL_S = 0.5
 TICK_S = 0.05
 MAX_DURATION_S = 3600.0  # in case the run that started this process is paused
-MAX_RECORDS = 1_000_000
+MAX_RECORDS = 2_000_000  # more than the longest load test sends at the highest rate
+OPEN_FILES = 10_000  # each request that hangs holds a socket
 MAX_NAMES = 40
 MAX_NAME_LENGTH = 100
 OTHER_NAMES = "(other requests)"
@@ -63,10 +66,15 @@ def locate(error: BaseException, locustfile: str) -> str:
     return type(error).__name__ + (f" at {Path(own[-1].filename).name}:{own[-1].lineno}" if own else "")
 
 
-def describe_failure(exception: Any, response: Any) -> str:
-    """Return the HTTP status of a failed request, or else the type of its error."""
+def http_status(response: Any) -> int:
+    """Return the HTTP status of a response, or 0 if it has none."""
     status = getattr(response, "status_code", 0)
-    if not isinstance(status, int) or not status:
+    return status if isinstance(status, int) else 0
+
+
+def describe_failure(exception: Any, status: int) -> str:
+    """Return the HTTP status of a failed request, or else the type of its error."""
+    if not status:
         return type(exception).__name__
     return f"status {status}" if status >= 400 else f"status {status}, rejected by the locustfile"
 
@@ -148,9 +156,11 @@ class Recorder:
         now = time.monotonic()
         user = self._current()
         duration_s = float(response_time or 0) / 1000
-        error = describe_failure(exception, details.get("response")) if exception else ""
+        status = http_status(details.get("response"))
+        error = describe_failure(exception, status) if exception else ""
         label = self._name(request_type, name, details.get("url"))
-        self._write("request", label, round(now - duration_s, 4), round(duration_s, 4), error, user in self._starting)
+        start = round(now - duration_s, 4)
+        self._write("request", label, start, round(duration_s, 4), error, user in self._starting, status)
         if user in self._last_active:
             self._last_active[user] = now
             (self._last_failed.add if error else self._last_failed.discard)(user)
@@ -189,14 +199,20 @@ def load(config: dict[str, Any]) -> Any:
         if is_http and not str(user_class.host).startswith(("http://", "https://")):
             raise InvalidLocustfileError(f"{user_class.__name__} has no http:// or https:// host: give --locust-host")
     arguments = ["--headless", "--users", str(config["users"]), "--spawn-rate", str(config["spawn_rate"])]
+    shape = None
+    if config["shape"]:
+        [shape] = load_locustfile(config["shape"]["file"])[1]
+        arguments += config["shape"]["arguments"]
     options = get_parser(default_config_files=[]).parse_args([*arguments, "--locustfile", config["locustfile"]])
     hosts = {user_class.host for user_class in user_classes}
     options.host = hosts.pop() if len(hosts) == 1 else None
-    return Environment(user_classes=user_classes, events=locust.events, host=options.host, parsed_options=options)
+    return Environment(
+        user_classes=user_classes, shape_class=shape, events=locust.events, host=options.host, parsed_options=options
+    )
 
 
 def run(environment: Any, config: dict[str, Any], write: Callable[..., None]) -> None:
-    """Run the users until SIGTERM, and then their `on_stop` methods."""
+    """Run the users until SIGTERM or the end of their shape, and then their `on_stop` methods."""
     import gevent
     import locust
     from gevent.event import Event
@@ -207,29 +223,45 @@ def run(environment: Any, config: dict[str, Any], write: Callable[..., None]) ->
     recorder.watch_session(HttpSession)
     recorder.watch_session(FastHttpSession)
     recorder.watch_users(locust.User)
-    terminated = Event()
-    gevent.signal_handler(signal.SIGTERM, terminated.set)
+    ended = Event()
+    gevent.signal_handler(signal.SIGTERM, ended.set)
     runner = environment.create_local_runner()
     environment.events.init.fire(environment=environment, runner=runner, web_ui=None)
     if locust.log.unhandled_greenlet_exception:
         raise InvalidLocustfileError("a listener of its init event raised an exception; run it with locust to see it")
-    gevent.spawn(runner.start, config["users"], config["spawn_rate"])
-    started = reported = due = time.monotonic()
+
+    def run_users() -> None:
+        if environment.shape_class:
+            runner.start_shape()
+            runner.shape_greenlet.link(lambda _: ended.set())
+        else:
+            gevent.spawn(runner.start, config["users"], config["spawn_rate"])
+        ended.wait(MAX_DURATION_S)
+        runner.quit()
+        environment.events.quitting.fire(environment=environment, reverse=True)
+
+    users = gevent.spawn(run_users)
+    reported = due = time.monotonic()
     cpu_s = time.process_time()
     lag_s = 0.0
-    while not terminated.wait(TICK_S) and due - started < MAX_DURATION_S:
+    recorder.report_status(0.0, lag_s)
+    while not users.dead:
+        users.join(TICK_S)
         now = time.monotonic()
         lag_s = max(lag_s, now - due - TICK_S)
         due = now
-        if now - reported >= STATUS_INTERVAL_S:
+        # In step with the clock, so that the statuses add up to whole seconds.
+        if users.dead or now // STATUS_INTERVAL_S > reported // STATUS_INTERVAL_S:
             recorder.report_status((time.process_time() - cpu_s) / (now - reported), lag_s)
             reported, cpu_s, lag_s = now, time.process_time(), 0.0
-    runner.quit()
-    environment.events.quitting.fire(environment=environment, reverse=True)
+    users.get()
 
 
 def main() -> None:
     exit_with_parent()
+    soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with suppress(ValueError, OSError):  # the hard limit is lower
+        resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft_limit, OPEN_FILES), hard_limit))
     config = json.loads(os.environ.pop("EVENKEEL_LOCUST_CONFIG"))
     count = 0
 

@@ -17,7 +17,6 @@ class PlainUser(PacedUser):
 
     def on_start(self) -> None:
         self.paths = cycle(self.options.path.split())
-        super().on_start()
 
     @task
     def read(self) -> None:

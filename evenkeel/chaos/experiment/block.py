@@ -71,6 +71,8 @@ class Block:
     stop condition triggers, and `InternalError` if Evenkeel crashes. `conditions` are further stop conditions.
     """
 
+    clean_up_timeout_s = safety_session.ROLLBACK_TIMEOUT_S
+
     def __init__(self, run: ExperimentRun, conditions: Sequence[Condition] = ()) -> None:
         self.run = run
         self._own_conditions = conditions
@@ -206,7 +208,7 @@ class Block:
         run.observer.stop()
         self._sustainer.close()
         if run.session is not None:
-            failed = run.session.clean_up(keep=self._earlier_entries).failed
+            failed = run.session.clean_up(self.clean_up_timeout_s, keep=self._earlier_entries).failed
             run.problems += [f"not undone: {text}; run `evenkeel cluster heal`" for text in failed]
 
     def _evaluate(self) -> None:

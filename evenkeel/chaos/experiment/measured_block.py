@@ -49,7 +49,8 @@ class MeasuredBlock(Block):
         run, measurement = self.run, self._measurement
         measurement.read_cpu_usage(run)  # other work shows best before the fault keeps the cluster busy
         probing.start(run, measurement)  # returns when there is a baseline
-        own_traffic.start(run, measurement)
+        limits = measurement.limits(run)
+        own_traffic.start(run, measurement, lambda own_s: limits.of_traffic(run.context.applications[0], own_s))
         super()._prepare()
         detection.read_baselines(run, measurement)
         measurement.read_cpu_usage(run)
@@ -75,7 +76,7 @@ class MeasuredBlock(Block):
         if not self.run.is_ending_early:
             edge_faults.await_reconnections(self.run, self._measurement)
             probing.cooldown(self.run)
-            own_traffic.finish(self.run, self._measurement)
+            own_traffic.finish(self._measurement, self.run.times.injected, self.run.clock.now())
 
     def _run_final_checks(self) -> None:
         final_checks.run_final_checks(self.run, self._measurement)

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+import psutil
 import urllib3
 from msgspec.structs import replace
 
@@ -21,22 +22,17 @@ from evenkeel.chaos.experiment.steps.preparation import open_run
 from evenkeel.chaos.faults import catalogue as faults
 from evenkeel.chaos.load import manifests
 from evenkeel.chaos.load.apply import Applier
-from evenkeel.chaos.load.load_block import LoadBlock
+from evenkeel.chaos.load.load_block import InjectionBlock, LoadTestError
 from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import Sampler, Workload, sample_workload
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
-from evenkeel.chaos.load.traffic import LocustProcess, Rates, Traffic, stop_traffic
-from evenkeel.chaos.safety.interrupt import Interrupted
+from evenkeel.chaos.load.traffic import Rates, RunningTraffic, Traffic, stop_traffic
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
-from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.rest import Rest, resource_path
 
 SERVICE_UNDER_TEST = "subject"
-
-
-class LoadTestError(ClusterError):
-    """A step of the load test timed out or was refused."""
 
 
 class NotApplicableError(Exception):
@@ -73,13 +69,13 @@ class LoadContext:
     safety: SafetySession
     namespace: str
     variant: str
-    record_directory: Path  # where locust writes
+    record_directory: Path
     rates: Rates | None = None  # instead of the scenario's own
     marks: list[TimelineMark] = field(default_factory=list)
     values: dict[str, float] = field(default_factory=dict)
     scaling: ScalingSettings = field(default_factory=ScalingSettings)
     samplers: dict[str, Sampler] = field(default_factory=dict)  # by track
-    traffic: dict[str, LocustProcess] = field(default_factory=dict)
+    traffic: dict[str, RunningTraffic] = field(default_factory=dict)
 
     def node_port_url(self, port_index: int = 0) -> str:
         """Return the URL of a NodePort Service of this load test.
@@ -147,23 +143,14 @@ class LoadContext:
         """
         experiment, fault = find_experiment(fault_id, target)
         run = open_run(experiment, replace(self.settings, app=f"{self.namespace}/{deployment}"), fault)
-        block = LoadBlock(run, self.safety)
-        with block.opened():
-            block.prepare()
-            block.start()
-            if not run.problems:
-                self.mark("acted", f"{fault.id} {fault.title}: {run.victim.name}", at=run.times.injected)
-                if not all(locust.is_sending_at(run.times.injected) for locust in self.traffic.values()):
-                    raise LoadTestError(
-                        f"{fault.id} was injected after the traffic had ended, because the steps before it were slow; "
-                        "run the load test again"
-                    )
-                yield
-        if run.interrupted:
-            raise Interrupted("a signal")
-        stops = [] if run.trigger is None else [f"stopped by a stop condition: {run.trigger.message}"]
-        if reasons := [*run.refusals, *stops, *run.problems]:
-            raise LoadTestError(f"{fault.id}: {'; '.join(reasons)}")
+        with InjectionBlock(run, self.safety).entered():
+            self.mark("acted", f"{fault.id} {fault.title}: {run.victim.name}", at=run.times.injected)
+            if any((locust.expected_end() or 0.0) <= run.times.injected for locust in self.traffic.values()):
+                raise LoadTestError(
+                    f"{fault.id} was injected after the traffic had ended, because the steps before it were slow; "
+                    "run the load test again"
+                )
+            yield
         if run.injection.journal_entry is not None:
             self.mark("acted", f"rolled back: {fault.title}")
 
@@ -171,7 +158,7 @@ class LoadContext:
         """Record the rollback of a change outside the load test's namespace. Call it before making the change."""
         self.safety.journal.record("", entry)
 
-    def start_traffic(self, track: str, traffic: Traffic) -> LocustProcess:
+    def start_traffic(self, track: str, traffic: Traffic) -> RunningTraffic:
         """Start Locust against a service, and wait until its first second is recorded.
 
         Raises:
@@ -179,9 +166,10 @@ class LoadContext:
         """
         traffic.check(self.settings.app_url)
         self.safety.guard.check()
-        locust = self.traffic[track] = LocustProcess(traffic, self.record_directory / track)
+        locust = self.traffic[track] = RunningTraffic(traffic)
+        began = psutil.Process(locust.pid).create_time()
         description = f"end locust at {traffic.without_secrets().host}"
-        self.record_rollback(rollback(stop_traffic, description, args={"pid": locust.pid, "began": locust.began}))
+        self.record_rollback(rollback(stop_traffic, description, args={"pid": locust.pid, "began": began}))
         locust.wait_started()
         return locust
 
@@ -252,6 +240,6 @@ class LoadContext:
                 service.traffic = locust.traffic.without_secrets()
                 service.locust_failure = locust.failure
                 service.seconds = locust.seconds()
-                service.traffic_ends_at = locust.expected_end(service.seconds[0].t) if service.seconds else None
+                service.traffic_ends_at = locust.expected_end()
             tracks.append(service)
         return Recording(tracks=tracks, marks=self.marks, values=self.values, scaling=self.scaling)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from evenkeel.base.result.loads import Generator
-from evenkeel.chaos.clients.traffic.recording import MAX_CPU_CORES, MAX_SATURATED_TIME_FRACTION, MAX_TIMER_LAG_S
+from evenkeel.chaos.clients.traffic.recording import MAX_SATURATED_TIME_FRACTION, is_saturated
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 
 MAX_UNSENT_S = 1.0
@@ -24,7 +24,7 @@ def summarize(seconds: Sequence[TrafficStats]) -> Generator:
     total = sum_stats(counted)
     return Generator(
         seconds=len(counted),
-        saturated_s=sum(s.cpu >= MAX_CPU_CORES or s.timer_lag_s >= MAX_TIMER_LAG_S for s in counted),
+        saturated_s=sum(is_saturated(s.cpu, s.timer_lag_s) for s in counted),
         cpu=round(total.cpu, 3),
         lag_s=round(total.timer_lag_s, 3),
         intended_rps=round(total.planned_requests / len(counted), 1),
@@ -46,5 +46,5 @@ def bottleneck(seconds: Sequence[TrafficStats]) -> str:
     intended = sum(s.planned_requests for s in seconds[1:])
     sent = sum(s.requests for s in seconds)
     if intended - sent > MAX_UNSENT_S * max(s.planned_requests for s in seconds):
-        return f"the load generator sent only {sent} of {intended:.0f} intended requests: see its log"
+        return f"the load generator sent only {sent} of {intended:.0f} intended requests: run the test again"
     return ""

@@ -7,7 +7,8 @@ from contextlib import ExitStack
 
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.chaos.load.apply import Applier
-from evenkeel.chaos.load.context import LoadContext, LoadTestError, NotApplicableError
+from evenkeel.chaos.load.context import LoadContext, NotApplicableError
+from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.load.sampler import Workload
 from evenkeel.chaos.safety.rollback import rollback, rollback_action
 from evenkeel.kube import clusters

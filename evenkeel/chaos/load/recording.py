@@ -82,7 +82,7 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
         """
         if self.traffic is None or not self.seconds:
             return ""
-        recorded = {s.t: s.process_count for s in self.seconds}
+        recorded = {s.t for s in self.seconds}
         first = min(recorded)
         last = min(first + self.traffic.duration_s, ended) if self.traffic_ends_at is None else self.traffic_ends_at
         due = range(first, math.floor(last))
@@ -91,13 +91,7 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
             cause = f": {self.locust_failure}" if self.locust_failure else ""
             since = f"the first time {missing[0] - first} s after its start"
             return f"locust recorded nothing in {len(missing)} of {len(due)} s, {since}{cause}"
-        if self.locust_failure:
-            return self.locust_failure
-        writers = [recorded[t] for t in due if recorded.get(t, self.traffic.processes) < self.traffic.processes]
-        if len(writers) > 2 * MAX_UNRECORDED_TRAFFIC_S:
-            processes = f"{min(writers)} of {self.traffic.processes} processes of locust"
-            return f"only {processes} recorded anything in {len(writers)} s"
-        return ""
+        return self.locust_failure
 
     def sampling_gap(self, start: float, end: float) -> str:
         """Return why the pods were not sampled throughout the period, or an empty string if there is no such gap."""

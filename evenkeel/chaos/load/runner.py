@@ -1,11 +1,11 @@
-"""Runs a load scenario with preflight checks, the watchdog, the Lease and its own namespace, and evaluates it."""
+"""Runs a load scenario within a block and in its own namespace, and evaluates it."""
 
 from __future__ import annotations
 
 import secrets
 import time
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
@@ -15,8 +15,6 @@ from evenkeel.base.confidentiality import private_files
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.loads import Load as Result
 from evenkeel.base.result.loads import LoadEvent, LoadMetric
-from evenkeel.base.result.model import NEEDS_CLUSTER
-from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
 from evenkeel.chaos.clients import access
@@ -24,23 +22,21 @@ from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.clients.traffic.objectives import ObjectiveError
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.steps.preparation import not_permitted
-from evenkeel.chaos.load import catalogue, own_traffic
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.load import catalogue, own_figures
 from evenkeel.chaos.load.catalogue import UsageError
 from evenkeel.chaos.load.context import SERVICE_UNDER_TEST, LoadContext, NotApplicableError, node_port_url
 from evenkeel.chaos.load.evaluation import Evaluation, verdict
+from evenkeel.chaos.load.load_block import ScenarioBlock
 from evenkeel.chaos.load.operations import LedgerError
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, LoadScenario
 from evenkeel.chaos.load.series import to_series
 from evenkeel.chaos.load.traffic import Rates, TrafficError
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, UNKNOWN, timestamp
-from evenkeel.chaos.safety import preflight, run_namespace, safety_session
 from evenkeel.chaos.safety.guard import GuardError
-from evenkeel.chaos.safety.guarded import GuardedRest, guarded
 from evenkeel.chaos.safety.journal import JournalError
-from evenkeel.chaos.safety.lease import LeaseBusyError
-from evenkeel.chaos.safety.preflight import Permission, RefusedError
+from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.chaos.safety.rollback import RollbackError, rollback, rollback_action
 from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube import managed_namespace
@@ -49,14 +45,11 @@ from evenkeel.kube.objects.base import Object
 from evenkeel.kube.rest import Rest, RestError, quote_name, resource_path
 
 NAMESPACE_PREFIX = "evenkeel-load-"
-HEALTH_TIMEOUT_S = 30.0
-CLEANUP_TIMEOUT_S = 90.0
 OBSERVE_PERMISSIONS = (
     Permission("get", "deployments", "apps"),
     Permission("list", "horizontalpodautoscalers", "autoscaling"),
     Permission("list", "pods"),
     Permission("list", "pods", "metrics.k8s.io"),
-    Permission("create", "leases", "coordination.k8s.io", run_namespace.NAMESPACE),
 )
 DEPLOY_PERMISSIONS = (
     Permission("create", "namespaces"),
@@ -98,12 +91,13 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         raise UsageError(
             "a load test sends traffic to the cluster and changes its objects: permit it with --allow-disruption"
         )
-    if variant == OWN_SERVICE_VARIANT and not settings.app_url:
+    own_service = variant == OWN_SERVICE_VARIANT
+    if own_service and not settings.app_url:
         raise UsageError(
             "to run a load test against your own service, give both --app-url URL and --app NAMESPACE/DEPLOYMENT"
         )
-    cluster = settings.open_cluster()
-    profile = settings.load_profile()
+    block = ScenarioBlock(scenario.name, settings, OBSERVE_PERMISSIONS + (() if own_service else DEPLOY_PERMISSIONS))
+    cluster = block.run.context.cluster
     result = Result(
         name=scenario.name,
         title=scenario.title,
@@ -113,22 +107,19 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         verdict=UNKNOWN,
         started=timestamp(time.time()),
     )
-    if cluster.confined_to:
-        result.reason = f"refused: this run is confined to {cluster.confined_to}, and a load test {NEEDS_CLUSTER}"
-        result.reason_code = ReasonCode.NEEDS_CLUSTER
-        return result, False
     recording: Recording | None = None
-    own_figures: list[LoadMetric] = []
+    user_figures: list[LoadMetric] = []
     traffic_preflight.check(settings)
     cpu_usage = [cluster.cpu_usage()]
     try:
-        with _load_context(cluster, settings, profile, variant) as context:
+        if not (own_service or cluster.confined_to):  # the block refuses a confined run
+            node_port_url(cluster)
+        with block.entered():
+            context = _create_context(block.run, settings, variant)
             context.rates = rates
-            result.target = (
-                str(settings.app) if variant == OWN_SERVICE_VARIANT else f"{context.namespace}/{SERVICE_UNDER_TEST}"
-            )
+            result.target = str(settings.app) if own_service else f"{context.namespace}/{SERVICE_UNDER_TEST}"
             try:
-                with own_traffic.measured(context, scenario.controls[0]) as own_figures:
+                with own_figures.measured(block.run, scenario.controls[0]) as user_figures:
                     began = time.monotonic()
                     scenario.run(context)
                 result.reason = access.describe_lapse(context.rest, began)
@@ -140,17 +131,15 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         result.reason = str(error)
     except NotApplicableError as error:
         result = msgspec.structs.replace(result, verdict=NOT_APPLICABLE, reason=str(error))
-    except (
-        *(ClusterError, TrafficError, LedgerError, RefusedError, LeaseBusyError),
-        *(GuardError, JournalError, RollbackError),
-    ) as error:
+    except (ClusterError, TrafficError, LedgerError, GuardError, JournalError, RollbackError) as error:
+        result.reason_code = block.conclusion().measured.reason_code
         result.reason = f"{type(error).__name__.removesuffix('Error')}: {error}"
     result.finished = timestamp(time.time())
     if recording is None:
         return result, False
     contention = starvation.contention(cpu_usage)
     starved_by = contention if contention is not None and contention.starved else None
-    result = complete_result(result, scenario, recording, profile, own_figures, starved_by)
+    result = complete_result(result, scenario, recording, block.run.profile, user_figures, starved_by)
     # A test without figures did not run to its end, and its changes may still be in place.
     return result, starved_by is not None and result.verdict == UNKNOWN and bool(result.metrics)
 
@@ -167,12 +156,12 @@ def complete_result(
     scenario: LoadScenario,
     recording: Recording,
     profile: Profile,
-    own_figures: Sequence[LoadMetric] = (),
+    user_figures: Sequence[LoadMetric] = (),
     starved_by: starvation.Contention | None = None,
 ) -> Result:
     """Return `result` with the recording's time series and, if the scenario ran to its end, its figures and verdict.
 
-    `own_figures` are those of the user's locustfile and objectives.
+    `user_figures` are those of the user's locustfile and objectives.
     """
     origin = recording.time_origin
     marks = recording.marks
@@ -182,7 +171,7 @@ def complete_result(
         scenario.evaluate(recording, evaluation)
         marks = [*marks, *evaluation.marks]
         series[0].latency_target_s = evaluation.latency_target_s
-        figures = [*evaluation.figures, *own_figures]
+        figures = [*evaluation.figures, *user_figures]
         if starved_by is not None:
             figures = [_unless_starved(figure, starved_by) for figure in figures]
         decided, reason = verdict(figures, recording.inconclusive_reason)
@@ -195,63 +184,22 @@ def complete_result(
     return msgspec.structs.replace(result, time_origin=time_origin, series=series, events=events)
 
 
-@contextmanager
-def _load_context(cluster: Cluster, settings: Settings, profile: Profile, variant: str) -> Iterator[LoadContext]:
-    """Yield a load context with its own namespace, under the run's watchdog and Lease, and clean up afterwards.
-
-    What the experiments of a run share is kept. No namespace is created when the user's own service is loaded.
-    """
-    rest = Rest.for_cluster(cluster)
-    own_service = variant == OWN_SERVICE_VARIANT
-    if not own_service:
-        node_port_url(cluster)
-    _preflight(
-        cluster,
-        rest,
-        settings,
-        profile,
-        OBSERVE_PERMISSIONS if own_service else (*OBSERVE_PERMISSIONS, *DEPLOY_PERMISSIONS),
-    )
+def _create_context(run: ExperimentRun, settings: Settings, variant: str) -> LoadContext:
+    """Return a load context with a namespace that the block removes. The user's own service needs none."""
     namespace = f"{NAMESPACE_PREFIX}{secrets.token_hex(3)}"
-    safety = safety_session.for_cluster(cluster)
-    safety.guard.begin()
-    earlier_entries = frozenset(entry.id for entry in safety.journal.entries())  # such as an enclosing fault
-    try:
-        safety.acquire_lease(rest)
-        base_directory = Path(settings.run_directory).absolute() if settings.run_directory else state_directory()
-        record_directory = base_directory / "loads" / namespace
-        record_directory.mkdir(mode=private_files.DIRECTORY_MODE, parents=True)
-        rest = GuardedRest(rest, safety.guard.check)
-        guarded_cluster = guarded(cluster, safety.guard.check)
-        context = LoadContext(guarded_cluster, rest, settings, profile, safety, namespace, variant, record_directory)
-        if not own_service:
-            context.record_rollback(
-                rollback(remove_namespace, f"remove namespace {namespace}", cluster, {"namespace": namespace})
-            )
-            labels = {"app.kubernetes.io/managed-by": "evenkeel", managed_namespace.CREATED_BY_RUN_LABEL: "true"}
-            rest.post("/api/v1/namespaces", {"metadata": {"name": namespace, "labels": labels}})
-        yield context
-    finally:
-        cleanup = safety.clean_up(CLEANUP_TIMEOUT_S, keep=earlier_entries)
-    if cleanup.failed:
-        raise RollbackError(
-            f"the load test's changes were not undone: {'; '.join(cleanup.failed)}; run `evenkeel cluster heal`"
+    base_directory = Path(settings.run_directory) if settings.run_directory else state_directory()
+    directory = base_directory.absolute() / "loads" / namespace
+    directory.mkdir(mode=private_files.DIRECTORY_MODE, parents=True)
+    safety = run.active_session
+    guarded = run.context.with_guard(safety.guard.check, run.monitor.change)
+    context = LoadContext(guarded.cluster, guarded.rest, settings, run.profile, safety, namespace, variant, directory)
+    if variant != OWN_SERVICE_VARIANT:
+        context.record_rollback(
+            rollback(remove_namespace, f"remove namespace {namespace}", context.cluster, {"namespace": namespace})
         )
-
-
-def _preflight(
-    cluster: Cluster, rest: Rest, settings: Settings, profile: Profile, needed: tuple[Permission, ...]
-) -> None:
-    """Check that the cluster may be loaded and is healthy.
-
-    Raises:
-        RefusedError: A preflight check failed.
-    """
-    refusals = not_permitted(settings, profile, cluster) + preflight.require_permissions(rest, needed)
-    if refusals := refusals or preflight.wait_until_healthy(
-        lambda: preflight.ClusterState.read(rest), HEALTH_TIMEOUT_S
-    ):
-        raise RefusedError(refusals)
+        labels = {"app.kubernetes.io/managed-by": "evenkeel", managed_namespace.CREATED_BY_RUN_LABEL: "true"}
+        context.rest.post("/api/v1/namespaces", {"metadata": {"name": namespace, "labels": labels}})
+    return context
 
 
 @rollback_action("delete-load-namespace")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -12,17 +11,15 @@ from evenkeel.chaos.load import seconds
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.recording import ServiceRecording
 from evenkeel.chaos.load.seconds import TrafficStats
-from evenkeel.chaos.load.traffic import LocustProcess, Traffic
+from evenkeel.chaos.load.traffic import RunningTraffic, Traffic
 from tests.chaos.prober.local_server import LocalServer
 
 
-def record_traffic(
-    folder: Path, disrupt: Callable[[LocustProcess], None], hold_s: float, processes: int = 1
-) -> ServiceRecording:
+def record_traffic(folder: Path, disrupt: Callable[[RunningTraffic], None], hold_s: float) -> ServiceRecording:
     """Run Locust, call `disrupt` after two seconds of traffic, and return the recording."""
     with LocalServer() as server:
-        traffic = Traffic(host=server.url.rstrip("/"), hold=hold_s, processes=processes, peak=40)
-        locust = LocustProcess(traffic, folder / "record")
+        traffic = Traffic(host=server.url.rstrip("/"), hold=hold_s, peak=40)
+        locust = RunningTraffic(traffic)
         locust.wait_started()
         time.sleep(2)
         disrupt(locust)
@@ -34,5 +31,5 @@ def record_traffic(
 
 def traffic_second(t: int, *, sent: int = 50, took_s: float = 0.02) -> TrafficStats:
     """Return one second of statistics for ten users with a target rate of 50 requests per second."""
-    bucket = round(math.log(took_s / seconds.BUCKET_BASE_S, seconds.BUCKET_GROWTH))
+    bucket = seconds.latency_bucket(took_s)
     return TrafficStats(t=t, users=10, planned_requests=50, ok=sent, latency={bucket: sent} if sent else {}, cpu=0.2)

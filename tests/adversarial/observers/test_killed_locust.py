@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.load.traffic import LocustProcess
+from evenkeel.chaos.load.traffic import RunningTraffic
 from tests.adversarial.observers.load import record_traffic
 
 pytestmark = pytest.mark.integration(waits=True)
@@ -23,4 +23,4 @@ def test_killed_locust_leaves_a_traffic_gap(tmp_path: Path, signum: signal.Signa
 
 def test_regular_stop_leaves_no_traffic_gap(tmp_path: Path) -> None:
     """Load scenarios without a fixed duration stop Locust this way."""
-    assert record_traffic(tmp_path, LocustProcess.stop, hold_s=60).traffic_gap() == ""
+    assert record_traffic(tmp_path, RunningTraffic.stop, hold_s=60).traffic_gap() == ""

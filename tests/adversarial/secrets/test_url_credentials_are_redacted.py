@@ -50,7 +50,7 @@ def test_credentials_in_the_load_test_url_are_in_no_file(
     with_credentials = msgspec.structs.replace(existing_service_settings, app_url=host, load_path=f"/?token={TOKEN}")
     result = runner.run("ELA-01", with_credentials, "own")
     (tmp_path / "run.json").write_bytes(msgspec.json.encode(result))
-    assert any(tmp_path.rglob("*.jsonl")), "traffic was made and recorded"
+    assert result.series[0].errors, "traffic was made and recorded"
     assert files_with_credentials(tmp_path) == []
 
 

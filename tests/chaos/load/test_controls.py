@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from inspect import signature
 from typing import Any
 from unittest.mock import Mock
 
@@ -16,7 +17,8 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import catalogue, runner
 from evenkeel.chaos.result import UNKNOWN
 from evenkeel.testing import Chaos
-from tests.chaos.load.test_evaluation import load_recording
+from tests.chaos.load.test_evaluation import evaluate_metrics, load_recording
+from tests.chaos.load.test_lab_recordings import recording as lab_recording
 
 
 def replay(recording: str, monkeypatch: pytest.MonkeyPatch) -> Mock:
@@ -48,6 +50,22 @@ def test_the_controls_of_a_load_test_pass_on_one_shared_run(name: str, monkeypat
         expect = evaluate(control, request)
         assert (expect.findings, expect.unknown_reasons, bool(expect.checked_counts)) == ([], [], True)
     assert run.call_count == 1
+
+
+@pytest.mark.parametrize(
+    ("control", "default_variant"), [("ELA-03", ""), ("ELA-07", "holding"), ("ELA-08", ""), ("ELA-10", "idempotent")]
+)
+def test_a_control_names_figures_that_its_scenario_limits(control: str, default_variant: str) -> None:
+    found: dict[tuple[str, str], bool] = {}
+
+    def load_test(name: str, variant: str = default_variant) -> Mock:
+        figures = evaluate_metrics(lab_recording(f"{name}-{variant}"), name)
+        limited = {figure.name for figure in figures if figure.budget is not None}
+        return Mock(expect_within_objectives=lambda *names: found.update({(variant, n): n in limited for n in names}))
+
+    function = all_controls()[control].function
+    function(*(Mock(load_test=load_test) for _ in signature(function).parameters))
+    assert set(found.values()) == {True}, found
 
 
 def test_lost_requests_are_a_finding_of_a_control_and_fail_any_other_test(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -38,7 +38,7 @@ def existing_service_settings(settings: Settings, service: LocalServer, monkeypa
     ):
         monkeypatch.setattr(f"evenkeel.chaos.load.scenarios.autoscaling.{name}", seconds)
     # On a busy test machine, one late second out of five would make the verdict unknown.
-    monkeypatch.setattr("evenkeel.chaos.load.generator.MAX_TIMER_LAG_S", 60.0)
+    monkeypatch.setattr("evenkeel.chaos.clients.traffic.recording.MAX_TIMER_LAG_S", 60.0)
     monkeypatch.setattr("evenkeel.chaos.load.recording.MAX_UNRECORDED_TRAFFIC_S", 60)
     return msgspec.structs.replace(settings, app_url=service.url.rstrip("/"), load_peak=50.0, load_base=10.0)
 
@@ -85,7 +85,6 @@ def test_an_outage_of_the_users_own_requests_is_a_figure_of_the_load_test(
     simulated.objects[HPA_PATH] = {"items": [hpa("web")]}
     simulated.objects[f"{HPA_PATH}/growing"] = hpa("web")
     monkeypatch.setattr("evenkeel.chaos.clients.traffic.user_traffic.MIN_BASELINE_S", 0.5)
-    monkeypatch.setattr("evenkeel.chaos.clients.traffic.recording.MAX_TIMER_LAG_S", 60.0)
     with serving() as shop:
         simulated.before_request[f"GET {HPA_PATH}"] = lambda: setattr(shop, "failing", "/pay")
         traffic = {"locustfile": write_locustfile(tmp_path), "locust_host": shop.url, "locust_users": 2}

@@ -11,7 +11,8 @@ from msgspec.structs import replace
 
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import stop_conditions
-from evenkeel.chaos.load.context import LoadContext, LoadTestError
+from evenkeel.chaos.load.context import LoadContext
+from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.monitor import Condition

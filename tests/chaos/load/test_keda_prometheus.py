@@ -10,7 +10,8 @@ import pytest
 from evenkeel.base import profile
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import keda
-from evenkeel.chaos.load.context import LoadContext, LoadTestError
+from evenkeel.chaos.load.context import LoadContext
+from evenkeel.chaos.load.load_block import LoadTestError
 
 pytestmark = pytest.mark.integration
 

@@ -13,7 +13,7 @@ import pytest
 
 from evenkeel.chaos.load import operations
 from evenkeel.chaos.load.scenarios import retries
-from evenkeel.chaos.load.traffic import LocustProcess, Traffic
+from evenkeel.chaos.load.traffic import RunningTraffic, Traffic
 
 pytestmark = pytest.mark.integration
 
@@ -70,9 +70,9 @@ def place_orders(shop: Shop, record: Path, retry_for_s: float = 20) -> list[oper
         peak=10,
         per_user=2,
         hold=3,
-        parameters={"ledger": retries.LEDGER_FILE, "timeout": 2, "patience": retry_for_s},
+        parameters={"ledger": str(record / retries.LEDGER_FILE), "timeout": 2, "patience": retry_for_s},
     )
-    LocustProcess(traffic, record).wait()
+    RunningTraffic(traffic).wait()
     return operations.read(record / retries.LEDGER_FILE)
 
 

@@ -20,7 +20,7 @@ import pytest
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
 from evenkeel.chaos.load import manifests, operations
 from evenkeel.chaos.load.scenarios import retries
-from evenkeel.chaos.load.traffic import LocustProcess, Traffic
+from evenkeel.chaos.load.traffic import RunningTraffic, Traffic
 
 pytestmark = pytest.mark.integration
 
@@ -104,10 +104,10 @@ def order_during_crashes(store: Store, folder: Path, mode: str) -> dict[str, flo
         peak=20,
         per_user=2,
         hold=10,
-        parameters={"ledger": retries.LEDGER_FILE, "timeout": 2, "patience": 20},
+        parameters={"ledger": str(folder / retries.LEDGER_FILE), "timeout": 2, "patience": 20},
     )
     service = start()
-    locust = LocustProcess(traffic, folder / "record")
+    locust = RunningTraffic(traffic)
     try:
         locust.wait_started()
         for _ in range(3):
@@ -120,9 +120,7 @@ def order_during_crashes(store: Store, folder: Path, mode: str) -> dict[str, flo
         locust.stop()
         service.kill()
         service.wait()
-    return operations.count_outcomes(
-        operations.read(folder / "record" / retries.LEDGER_FILE), list(store.orders.values())
-    )
+    return operations.count_outcomes(operations.read(folder / retries.LEDGER_FILE), list(store.orders.values()))
 
 
 def test_idempotent_service_stores_every_order_once(store: Store, tmp_path: Path) -> None:

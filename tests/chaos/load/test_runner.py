@@ -4,10 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import signal
+from typing import Any
 
 import psutil
 import pytest
+from msgspec.structs import replace
 
+from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import clean_up
 from evenkeel.chaos.load import runner
@@ -69,7 +73,7 @@ def test_a_late_generator_is_given_a_second_attempt_only_on_a_starved_machine(
     other_cpus: float, repeated: bool, service: LocalServer, settings: Settings, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     share_machine(monkeypatch, other=other_cpus)
-    monkeypatch.setattr("evenkeel.chaos.load.generator.MAX_TIMER_LAG_S", 0.0)
+    monkeypatch.setattr("evenkeel.chaos.clients.traffic.recording.MAX_TIMER_LAG_S", 0.0)
     result = runner.run("manual-scaling", settings)
     assert (result.verdict, result.repeated) == ("unknown", repeated)
 
@@ -124,6 +128,37 @@ def test_scenario_whose_pods_never_start_is_unknown_and_leaves_nothing(
     assert "timed out after 2 s waiting until" in result.reason
     clean_up(settings)
     assert leftovers(simulated) == []
+
+
+def test_a_confined_run_is_refused(simulated: SimulatedCluster, settings: Settings) -> None:
+    result = runner.run("manual-scaling", replace(settings, namespace="reference"))
+    assert (result.verdict, result.reason_code, simulated.changed) == ("unknown", ReasonCode.NEEDS_CLUSTER, [])
+
+
+def test_a_signal_removes_the_namespace_and_ends_the_run(
+    simulated: SimulatedCluster, service: LocalServer, settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(LoadContext, "scale", lambda *_: signal.raise_signal(signal.SIGTERM))
+    with pytest.raises(KeyboardInterrupt):
+        runner.run("manual-scaling", settings)
+    assert [path for path in simulated.objects if runner.NAMESPACE_PREFIX in path] == []
+    assert locust_processes() == []
+
+
+def test_the_faults_of_a_scenario_leave_its_traffic_running(
+    service: LocalServer, settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def kill_a_pod_and_scale(context: LoadContext, *arguments: Any) -> None:
+        with context.injected("F-01", "kill", "subject"):
+            pass
+        assert locust_processes()
+        scale(context, *arguments)
+
+    scale = LoadContext.scale
+    monkeypatch.setattr(LoadContext, "scale", kill_a_pod_and_scale)
+    result = runner.run("manual-scaling", settings)
+    assert result.metrics, result.reason
+    assert sum(event.what.startswith("F-01") for event in result.events) == 2
 
 
 def test_unknown_scenario_or_variant_error_lists_the_choices(settings: Settings) -> None:

@@ -13,7 +13,7 @@ import pytest
 
 from evenkeel.chaos.load import traffic
 from evenkeel.chaos.load.seconds import sum_stats
-from evenkeel.chaos.load.traffic import LocustProcess, Traffic, TrafficError
+from evenkeel.chaos.load.traffic import RunningTraffic, Traffic, TrafficError
 from tests.chaos.prober.local_server import LocalServer
 
 pytestmark = pytest.mark.integration
@@ -39,16 +39,11 @@ def test_load_is_bounded_in_time_rate_and_users(bound: dict[str, float]) -> None
         _short_traffic("http://127.0.0.1:1", **bound).check()
 
 
-def test_unknown_user_class_error_lists_the_choices() -> None:
-    with pytest.raises(TrafficError, match="cpu, orders, plain, session"):
-        _short_traffic("http://127.0.0.1:1", user="plane").command(Path())
-
-
 @pytest.mark.rerun_if_cpu_starved(reason="asserts the number of requests that Locust sends in 4 s")
-def test_every_request_is_recorded(tmp_path: Path) -> None:
+def test_every_request_is_recorded() -> None:
     with LocalServer() as server:
         started_at = time.monotonic()
-        locust = LocustProcess(_short_traffic(server.url.rstrip("/")), tmp_path / "record")
+        locust = RunningTraffic(_short_traffic(server.url.rstrip("/")))
         locust.wait_started()
         locust.wait()
     stats = locust.seconds()
@@ -57,14 +52,14 @@ def test_every_request_is_recorded(tmp_path: Path) -> None:
     assert max(s.planned_requests for s in stats) == 60
     assert started_at < stats[0].t + 1
     assert stats[-1].t < time.monotonic()
-    assert not locust.alive
+    assert not psutil.pid_exists(locust.pid)
     assert locust.failure == ""
 
 
-def test_failed_requests_are_counted_by_status(tmp_path: Path) -> None:
+def test_failed_requests_are_counted_by_status() -> None:
     with LocalServer() as server:
         server.mode = "bad"
-        locust = LocustProcess(_short_traffic(server.url.rstrip("/")), tmp_path / "record")
+        locust = RunningTraffic(_short_traffic(server.url.rstrip("/")))
         locust.wait_started()
         time.sleep(1)
         locust.stop()
@@ -75,12 +70,12 @@ def test_failed_requests_are_counted_by_status(tmp_path: Path) -> None:
 
 @pytest.mark.rerun_if_cpu_starved(reason="asserts the number of requests that Locust sends in 3 s")
 @pytest.mark.parametrize("max_pending", [100, 1])
-def test_a_service_that_hangs_is_offered_the_whole_load_and_all_of_it_fails(tmp_path: Path, max_pending: int) -> None:
+def test_a_service_that_hangs_is_offered_the_whole_load_and_all_of_it_fails(max_pending: int) -> None:
     with LocalServer() as server:
         server.mode = "hang"
         parameters = {"timeout": 2, "max_pending": max_pending}
         load = Traffic(host=server.url.rstrip("/"), peak=20, hold=3, parameters=parameters)
-        locust = LocustProcess(load, tmp_path / "record")
+        locust = RunningTraffic(load)
         locust.wait()
     total = sum_stats(locust.seconds())
     assert total.ok == 0
@@ -89,23 +84,32 @@ def test_a_service_that_hangs_is_offered_the_whole_load_and_all_of_it_fails(tmp_
     assert (server.connections == total.failed) == (max_pending == 100)
 
 
-def test_requests_in_flight_are_counted_when_the_traffic_is_stopped(tmp_path: Path) -> None:
+def test_requests_in_flight_are_counted_when_the_traffic_is_stopped() -> None:
     with LocalServer() as server:
         server.mode = "hang"
         load = Traffic(host=server.url.rstrip("/"), peak=20, hold=60, parameters={"timeout": 3})
-        locust = LocustProcess(load, tmp_path / "record")
+        locust = RunningTraffic(load)
         locust.wait_started()
         time.sleep(1)
         locust.stop()
     assert sum_stats(locust.seconds()).failed == server.connections > 0
 
 
-def test_locust_startup_error_is_reported(tmp_path: Path) -> None:
-    broken = tmp_path / "broken.py"
-    broken.write_text("raise RuntimeError('no such user today')\n")
-    locust = LocustProcess(_short_traffic("http://127.0.0.1:1", user=str(broken)), tmp_path / "record")
-    with pytest.raises(TrafficError, match="no such user today"):
-        locust.wait_started()
+def test_the_users_own_package_and_variables_do_not_apply(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "loadtests.py").touch()
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("LOAD_TIMEOUT", "never")
+    with LocalServer() as server:
+        locust = RunningTraffic(
+            Traffic(user="cpu", host=server.url.rstrip("/"), peak=10, hold=2, parameters={"work": 6})
+        )
+        locust.wait()
+    assert sum_stats(locust.seconds()).ok > 0
+
+
+def test_locust_startup_error_is_reported() -> None:
+    with pytest.raises(TrafficError, match=r"FileNotFoundError.*stairs"):
+        RunningTraffic(_short_traffic("http://127.0.0.1:1", shape="stairs")).wait_started()
 
 
 def test_stop_traffic_kills_only_the_recorded_process() -> None:

@@ -1,11 +1,10 @@
-"""Per-second statistics of several Locust processes are merged, and show whether the generator was saturated."""
+"""Locust's calls are summarized by second, and show whether the generator was saturated."""
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 
+from evenkeel.chaos.clients.traffic.recording import Recording, Request, Status
 from evenkeel.chaos.load import generator, seconds
 from evenkeel.chaos.load.seconds import TrafficStats
 
@@ -14,13 +13,20 @@ def _stats(t: int, cpu: float = 0.2, lag: float = 0.01) -> TrafficStats:
     return TrafficStats(t=t, users=10, planned_requests=50, ok=50, latency={0: 50}, cpu=cpu, timer_lag_s=lag)
 
 
-def test_stats_of_two_processes_for_the_same_second_are_summed(tmp_path: Path) -> None:
-    (tmp_path / "1.jsonl").write_text('{"t":7,"users":2,"asked":10,"ok":9,"failed":1,"latency":{"0":9},"cpu":0.5}\n')
-    (tmp_path / "2.jsonl").write_text('{"t":7,"users":3,"asked":15,"ok":15,"latency":{"14":15},"cpu":0.7}\n{"t":8,"us')
-    stats = seconds.read(tmp_path)
-    assert [(s.t, s.users, s.planned_requests, s.ok, s.failed, s.cpu) for s in stats] == [(7, 5, 25.0, 24, 1, 0.7)]
-    assert stats[0].quantile(0.3) == pytest.approx(0.001)
+def test_a_request_counts_in_the_second_of_its_end() -> None:
+    statuses = [Status(at, users, 0.5, 0.0, 0.0, []) for at, users in ((7, 0), (7.5, 1), (8, 2), (8.5, 2), (9, 3))]
+    requests = [Request("GET /", 7.1, 0.002, status=200), Request("GET /", 7.9, 0.2, "status 429", status=429)]
+    stats = seconds.summarize(Recording(requests, statuses), rate_per_user=5)
+    assert [(s.t, s.planned_requests, s.ok, s.failed, s.cpu) for s in stats] == [(7, 10, 1, 0, 0.5), (8, 15, 0, 1, 0.5)]
     assert stats[0].quantile(0.99) == pytest.approx(0.002, rel=0.03)
+    assert stats[1].statuses == {429: 1}
+
+
+def test_a_stall_leaves_a_gap_and_loses_no_request() -> None:
+    statuses = [Status(at, 1, 0.0, lag_s, 0.0, []) for at, lag_s in ((7, 0), (11, 3.5), (11.5, 0))]
+    requests = [Request("GET /", at, 0.1, "TimeoutError") for at in (9, 12)]
+    stats = seconds.summarize(Recording(requests, statuses), rate_per_user=5)
+    assert [(s.t, s.failed, s.timer_lag_s) for s in stats] == [(7, 1, 3.5), (11, 1, 0)]
 
 
 def test_quantile_of_an_empty_histogram_is_none() -> None:

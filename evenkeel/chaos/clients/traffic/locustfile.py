@@ -1,4 +1,4 @@
-"""Runs the user's locustfile in a process of its own, which ends when this one does, even by SIGKILL."""
+"""Runs a locustfile in a process of its own, which ends when this one does, even by SIGKILL."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.safety.process import terminate_group
 
 SCRIPT = content.folder("loadtests") / "run_locustfile.py"
+LOCAL_HOSTS = ("127.0.0.1", "::1", "localhost")
 IMPORT_TIMEOUT_S = 90.0
 STOP_TIMEOUT_S = 5.0  # for the `on_stop` methods
 
@@ -79,6 +80,13 @@ def check(traffic: Traffic, fallback_host: str) -> list[str]:
         locust.stop()
 
 
+class Shape(msgspec.Struct, frozen=True):
+    """A file of loadtests/shapes/, which sets the number of users over time, and the options of it and its users."""
+
+    file: str
+    arguments: list[str]
+
+
 class Locust:
     """A Locust process, which starts when the object is created.
 
@@ -88,7 +96,9 @@ class Locust:
         LocustfileError: There is no such file.
     """
 
-    def __init__(self, traffic: Traffic, fallback_host: str, *, import_only: bool = False) -> None:
+    def __init__(
+        self, traffic: Traffic, fallback_host: str, *, import_only: bool = False, shape: Shape | None = None
+    ) -> None:
         path = Path(traffic.locustfile).absolute()
         if not path.is_file():
             raise LocustfileError(traffic, "there is no such file")
@@ -105,16 +115,25 @@ class Locust:
             "spawn_rate": traffic.spawn_rate,
             "fd": self._file.fileno(),
             "check": import_only,
+            "shape": shape,
         }
+        environment = {**os.environ, "EVENKEEL_LOCUST_CONFIG": msgspec.json.encode(config).decode()}
+        if shape is not None:  # the files are our own, so the user's variables are not meant for them
+            environment = {k: v for k, v in environment.items() if not k.startswith(("LOCUST_", "LOAD_"))}
+            if urlsplit(traffic.host).hostname in LOCAL_HOSTS:
+                # gevent resolves even an IP address in a thread pool, where new connections queue on a busy machine.
+                environment["GEVENT_RESOLVER"] = "block"
         self._process = subprocess.Popen(
             [sys.executable, "-P", SCRIPT],
-            env={**os.environ, "EVENKEEL_LOCUST_CONFIG": msgspec.json.encode(config).decode()},
+            cwd=None if shape is None else SCRIPT.parents[1],  # Locust imports `loadtests` from there
+            env=environment,
             stdin=subprocess.PIPE,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
             pass_fds=[self._file.fileno()],
             start_new_session=True,
         )
+        self.pid = self._process.pid  # of its process group too
 
     def wait_imported(self) -> list[str]:
         """Wait until the locustfile is imported, and return its hosts. Raises `LocustfileError`."""
@@ -125,6 +144,11 @@ class Locust:
             if exit_reason:
                 raise LocustfileError(self._traffic, exit_reason)
         raise LocustfileError(self._traffic, f"importing it takes more than {IMPORT_TIMEOUT_S:g} s")
+
+    @property
+    def failure(self) -> str:
+        """Why the process has ended, or an empty string while it runs and after it has stopped its users itself."""
+        return self.exit_reason if self._process.poll() else self.recording().error
 
     @property
     def exit_reason(self) -> str:

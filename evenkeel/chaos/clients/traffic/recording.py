@@ -23,6 +23,7 @@ class Request(Call, frozen=True, array_like=True, tag="request"):
     """A call as Locust reports it."""
 
     in_on_start: bool = False
+    status: int = 0  # of HTTP; 0 without a response
 
 
 class Status(Struct, frozen=True, array_like=True, tag="status"):
@@ -76,7 +77,8 @@ class Recording(Struct):
             case Request():
                 self.requests.append(record)
             case Status():
-                self.statuses.append(record)
+                # Only the last status says what is in flight, and the lists are long while a service hangs.
+                self.statuses[-1:] = [*(msgspec.structs.replace(old, pending=[]) for old in self.statuses[-1:]), record]
             case TaskException():
                 self.exceptions.append(record)
             case _Loaded():
@@ -123,11 +125,14 @@ def is_cpu_bound(statuses: Sequence[Status]) -> bool:
     return 2 * sum(status.cpu >= MAX_CPU_CORES for status in statuses) > len(statuses)
 
 
+def is_saturated(cpu: float, timer_lag_s: float) -> bool:
+    """Return whether Locust itself is the bottleneck when it uses these cores, and its timers are that late."""
+    return cpu >= MAX_CPU_CORES or timer_lag_s >= MAX_TIMER_LAG_S
+
+
 def saturated_fraction(statuses: Sequence[Status]) -> float:
     """Return the fraction of the time in which Locust used a whole core or its timers were late."""
     saturated_s = sum(
-        later.at - earlier.at
-        for earlier, later in pairwise(statuses)
-        if later.cpu >= MAX_CPU_CORES or later.timer_lag_s >= MAX_TIMER_LAG_S
+        later.at - earlier.at for earlier, later in pairwise(statuses) if is_saturated(later.cpu, later.timer_lag_s)
     )
     return saturated_s / (statuses[-1].at - statuses[0].at) if saturated_s else 0.0

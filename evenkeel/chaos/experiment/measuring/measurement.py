@@ -10,13 +10,12 @@ from evenkeel.chaos.clients.data.writer import Writer
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.user_probes import ProfileProbes
-from evenkeel.chaos.clients.traffic.objectives import Objectives
+from evenkeel.chaos.clients.traffic.objectives import Objectives, Outcome
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context.edges import EdgeObservation
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.result import Check
 from evenkeel.kube.clusters.pressure import CpuUsage
 
 
@@ -36,7 +35,7 @@ class Measurement(msgspec.Struct):
     connections_reset: float = NEVER  # of a fault on edges; for a delay, when its observation ended
     probed_until: float = NEVER
 
-    objective_checks: list[Check] = []
+    objective_outcomes: list[Outcome] = []
     cpu_usage: list[CpuUsage | None] = []  # read between the phases
     edge_observations: list[EdgeObservation] = []  # for each of the victim's edges, if the fault ran to its end
     control_baselines: dict[str, ControlBaseline] = {}  # by control id: its findings before the fault

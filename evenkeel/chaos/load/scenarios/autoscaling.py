@@ -8,8 +8,9 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from evenkeel.chaos.load import scaling_confirmation
-from evenkeel.chaos.load.context import LoadContext, LoadTestError
+from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.sampler import Workload, WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import read_settings, total_s
@@ -63,7 +64,10 @@ class Autoscaling(LoadScenario):
         context.values["hold_s"] = traffic.hold
         locust = context.start_traffic(subject.deployment, traffic)
         context.wait(
-            "the load is at its peak", lambda: any(s.planned_requests >= traffic.peak for s in locust.seconds()), 60
+            "the load is at its peak",
+            lambda: any(s.planned_requests >= traffic.peak for s in locust.seconds()),
+            60,
+            1.0,
         )
         peak_start = next(float(s.t) for s in locust.seconds() if s.planned_requests >= traffic.peak)
         context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)

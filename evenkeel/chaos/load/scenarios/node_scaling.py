@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from evenkeel.chaos.load.context import LoadContext, LoadTestError, NotApplicableError
+from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.scenario import LoadScenario
 from evenkeel.kube.objects.base import Object

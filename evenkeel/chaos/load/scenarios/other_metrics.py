@@ -7,8 +7,9 @@ import time
 import urllib3
 
 from evenkeel.chaos.load import keda, metrics_adapter
-from evenkeel.chaos.load.context import LoadContext, LoadTestError
+from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.sampler import Workload
 from evenkeel.chaos.load.scenario import LoadScenario

@@ -43,6 +43,7 @@ class Retries(LoadScenario):
         context.wait_until_serving(path="/healthz")
         fail_node = context.variant == "idempotent" and context.can_inject("F-04")
         hold_s = NODE_FAULT_DURATION_S if fail_node else POD_FAULTS_DURATION_S
+        ledger = context.record_directory / LEDGER_FILE
         locust = context.start_traffic(
             ORDERS_SERVICE,
             Traffic(
@@ -51,7 +52,7 @@ class Retries(LoadScenario):
                 peak=ORDERS_PER_S,
                 per_user=2,
                 hold=hold_s,
-                parameters={"ledger": LEDGER_FILE, "timeout": 2, "patience": RETRY_TIMEOUT_S},
+                parameters={"ledger": str(ledger), "timeout": 2, "patience": RETRY_TIMEOUT_S},
             ),
         )
         began = context.mark("load", f"{ORDERS_PER_S:g} orders a second, each retried for up to {RETRY_TIMEOUT_S:g} s")
@@ -72,7 +73,7 @@ class Retries(LoadScenario):
         path = resource_path("configmaps", context.namespace)
         query = {"labelSelector": "kind=order"}
         stored_orders: dict[str, Any] = context.rest.get(path, dict, query, timeout_s=15.0)  # with a quorum
-        orders = operations.read(locust.record / LEDGER_FILE)
+        orders = operations.read(ledger)
         context.values |= operations.count_outcomes(orders, [order["data"]["key"] for order in stored_orders["items"]])
 
     def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:

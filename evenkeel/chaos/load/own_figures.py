@@ -1,4 +1,4 @@
-"""Runs the user's locustfile beside a load scenario, and turns it and the policy's objectives into figures."""
+"""Turns the user's locustfile and the policy's objectives into figures of a load test."""
 
 from __future__ import annotations
 
@@ -7,48 +7,39 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from evenkeel.base.result.loads import LoadMetric
-from evenkeel.chaos.clients.traffic import locustfile, objectives, outages
-from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
-from evenkeel.chaos.history.fault_times import Clock
-from evenkeel.chaos.load.context import LoadContext
+from evenkeel.chaos.clients.traffic import objectives, outages
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import own_traffic
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target, outage_text
 from evenkeel.model.impact.outage_limit import ServiceClass, allowed_outage
 
 
 @contextmanager
-def measured(context: LoadContext, control: str) -> Iterator[list[LoadMetric]]:
+def measured(run: ExperimentRun, control: str) -> Iterator[list[LoadMetric]]:
     """Send the traffic throughout the block. Yield a list that has the figures, as those of `control`, afterwards.
 
     Raises:
         LocustfileError: The traffic does not work before the block.
         ObjectiveError: An objective is not met before the block.
     """
-    settings = context.settings
-    profile = context.profile
     figures: list[LoadMetric] = []
-    configured_objectives = objectives.configured(settings, profile, context.cluster)
-    traffic = None
+    measurement = Measurement()
     try:
-        if config := locustfile.configured(settings, profile):
-            limit_s = allowed_outage(profile, control, ServiceClass(), override_s=config.max_outage_s).seconds
-            traffic = UserTraffic(config, locustfile.default_host(settings), limit_s)
-            traffic.wait_for_baseline()
-        if configured_objectives is not None:
-            configured_objectives.wait_for_baseline()
+        own_traffic.start(
+            run, measurement, lambda own_s: allowed_outage(run.profile, control, ServiceClass(), override_s=own_s)
+        )
         start = time.monotonic()
         yield figures
-        end = time.monotonic()
-        outcomes = [] if configured_objectives is None else configured_objectives.evaluate(start, end)
-        if traffic is not None:
-            traffic.wait_until_conclusive(start)
-            period = outages.Period(start=start, end=end, format_timestamp=Clock().format_timestamp)
-            targets, check = traffic.evaluate(period)
+        period = outages.Period(start=start, end=time.monotonic(), format_timestamp=run.clock.format_timestamp)
+        own_traffic.finish(measurement, period.start, period.end)
+        if measurement.traffic is not None:
+            targets, check = measurement.traffic.evaluate(period)
             figures += [figure for target in targets for figure in _request_figures(target, control)]
             figures.append(_locust_figure(check, control))
-        figures += [_objective_figure(outcome, control) for outcome in outcomes]
+        figures += [_objective_figure(outcome, control) for outcome in measurement.objective_outcomes]
     finally:
-        if traffic is not None:
-            traffic.stop()
+        measurement.stop()
 
 
 def _request_figures(target: Target, control: str) -> Iterator[LoadMetric]:
