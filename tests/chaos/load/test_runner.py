@@ -131,6 +131,7 @@ def test_scenario_whose_pods_never_start_is_unknown_and_leaves_nothing(
 
 
 def test_a_confined_run_is_refused(simulated: SimulatedCluster, settings: Settings) -> None:
+    simulated.objects["/api/v1/namespaces/reference"] = {"metadata": {"name": "reference"}}
     result = runner.run("manual-scaling", replace(settings, namespace="reference"))
     assert (result.verdict, result.reason_code, simulated.changed) == ("unknown", ReasonCode.NEEDS_CLUSTER, [])
 
