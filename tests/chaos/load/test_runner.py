@@ -157,7 +157,7 @@ def test_the_faults_of_a_scenario_leave_its_traffic_running(
 
     scale = LoadContext.scale
     monkeypatch.setattr(LoadContext, "scale", kill_a_pod_and_scale)
-    result = runner.run("manual-scaling", settings)
+    result = runner.run("manual-scaling", replace(settings, accept_outage=True))  # simulated pods have no owner
     assert result.metrics, result.reason
     assert sum(event.what.startswith("F-01") for event in result.events) == 2
 
