@@ -25,8 +25,8 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from evenkeel.chaos.clients.prober.config import Config, Target  # noqa: E402
-from evenkeel.chaos.clients.prober.latency import quantile  # noqa: E402
 from evenkeel.chaos.clients.prober.prober import Prober  # noqa: E402
+from evenkeel.chaos.history.latency import quantile  # noqa: E402
 
 KEEP_ALIVE_RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 CLOSING_RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok"
@@ -84,7 +84,7 @@ def main() -> None:
         samples = prober.recording().samples
     server.terminate()
     all_samples = [s for target_samples in samples.values() for s in target_samples]
-    delays_ms = sorted((s.started - s.scheduled) * 1e3 for s in all_samples)
+    delays_ms = sorted((s.start - s.scheduled) * 1e3 for s in all_samples)
     cpu = (after.user + after.system - before.user - before.system) / elapsed_s
     print(
         json.dumps(

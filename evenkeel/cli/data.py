@@ -46,13 +46,13 @@ def evaluate(
 
     Exit codes: 1 a write was lost, duplicated or reordered, 5 the history could not be evaluated.
     """
-    from evenkeel.chaos.clients.data import evaluation
-    from evenkeel.chaos.clients.data.history import HistoryError
+    from evenkeel.chaos.checks import data_writes
+    from evenkeel.chaos.clients.data.history import HistoryError, load
 
     with exit_on_error(HistoryError, OSError):
-        account = evaluation.evaluate(file)
-    verdict = evaluation.verdict(account)
+        account = data_writes.evaluate(load(file))
+    verdict = data_writes.verdict(account)
     result = {"verdict": verdict, "history": str(file), **msgspec.to_builtins(account)}
-    lines = [f"{verdict.upper():8} {account.address}", *(f"  {line}" for line in evaluation.explain(account))]
+    lines = [f"{verdict.upper():8} {account.address}", *(f"  {line}" for line in data_writes.explain(account))]
     print_result(result, printable("\n".join([*lines, f"  history: {file}"])), json=output == "json")
     exit_for_verdicts({verdict})

@@ -28,7 +28,7 @@ def probed(caller: Caller, probe: Target = PROBE, until: float = 20) -> list[Ser
             at = round(number * target.interval_s - 3, 3)
             latency, status = caller(at) if at >= 0 else (0.01, 200)
             outcome = Outcome.TIMEOUT if latency > target.timeout_s else Outcome.OK if status == 200 else Outcome.STATUS
-            samples.append(Sample(number, at, at, at + min(latency, target.timeout_s), outcome, status))
+            samples.append(Sample.of("probe", number, at, at, at + min(latency, target.timeout_s), outcome, status))
         all_series.append(Series(target, samples))
     return all_series
 

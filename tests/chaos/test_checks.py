@@ -9,8 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader, starvation
-from evenkeel.chaos.checks.acknowledged_writes import StoredWrite
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.probes.api_writes import StoredWrite
 from evenkeel.chaos.history.leases import Election
 from evenkeel.chaos.history.observer import Change, StaticPod
 from evenkeel.chaos.history.poll_history import PollHistory
@@ -19,7 +19,7 @@ from evenkeel.kube.clusters.pressure import CpuUsage
 
 
 def write(seq: int, ok: bool = True, took: float = 0.01) -> Sample:
-    return Sample(seq, seq * 0.05, seq * 0.05, seq * 0.05 + took, Outcome.OK if ok else Outcome.TIMEOUT)
+    return Sample.of("probe", seq, seq * 0.05, seq * 0.05, seq * 0.05 + took, Outcome.OK if ok else Outcome.TIMEOUT)
 
 
 def stored_writes(*keys: int) -> list[StoredWrite]:
@@ -28,7 +28,7 @@ def stored_writes(*keys: int) -> list[StoredWrite]:
 
 def check_writes(samples: Sequence[Sample], stored: Sequence[StoredWrite]) -> Check:
     """Evaluate the writes for a fault that began and ended right after the first write."""
-    fault_time = min((s.finished for s in samples), default=0.0)
+    fault_time = min((s.end for s in samples), default=0.0)
     return acknowledged_writes.evaluate(samples, stored, injected=fault_time, healed=fault_time)
 
 
@@ -96,7 +96,7 @@ def test_exactly_the_lost_writes_are_counted(raw: list[tuple[bool, float]], data
     samples = [write(i, ok, took) for i, (ok, took) in enumerate(raw)]
     acknowledged = [s.seq for s in samples if s.ok]
     lost = data.draw(st.sets(st.sampled_from(acknowledged))) if acknowledged else set()
-    order = sorted(samples, key=lambda s: s.finished)
+    order = sorted(samples, key=lambda s: s.end)
     stored = [StoredWrite(s.seq, 100 + n) for n, s in enumerate(order) if s.seq not in lost]
     check = check_writes(samples, stored)
     assert (check.verdict == "fail") == bool(lost)

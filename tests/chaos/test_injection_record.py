@@ -8,9 +8,9 @@ import pytest
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import acknowledged_writes
-from evenkeel.chaos.checks.acknowledged_writes import StoredWrite
 from evenkeel.chaos.clients.prober.outage import Interval
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.probes.api_writes import StoredWrite
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.history.poll_history import NEVER
 
@@ -19,7 +19,7 @@ PROFILE = Profile(name="test", budgets={"F-15": {"return": 3, "refusal": 2}})
 
 def probe(seq: int, outcome: Outcome = Outcome.OK, took: float = 0.01) -> Sample:
     """Return sample number `seq` of a target that is probed ten times a second."""
-    return Sample(seq, seq / 10, seq / 10, seq / 10 + took, outcome)
+    return Sample.of("probe", seq, seq / 10, seq / 10, seq / 10 + took, outcome)
 
 
 def injection_record(*samples: Sample, rollback_started: float = 6.0) -> InjectionRecord:

@@ -9,9 +9,9 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.chaos.checks import ongoing_outages
+from evenkeel.chaos.clients.outages import longest_partial_outage
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.outage import compute_outage
-from evenkeel.chaos.clients.prober.partial import longest_partial_outage
 from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -23,7 +23,7 @@ pytestmark = pytest.mark.integration(waits=True)
 def samples(pattern: str) -> list[Sample]:
     """Return ten probes a second: x failed, and a dot succeeded."""
     outcomes = [Outcome.STATUS if mark == "x" else Outcome.OK for mark in f"...{pattern}..."]
-    return [Sample(n, n / 10, n / 10, n / 10 + 0.01, outcome) for n, outcome in enumerate(outcomes)]
+    return [Sample.of("probe", n, n / 10, n / 10, n / 10 + 0.01, outcome) for n, outcome in enumerate(outcomes)]
 
 
 @pytest.mark.parametrize(

@@ -156,7 +156,7 @@ def test_a_change_in_flight_is_completed_and_no_other_begins() -> None:
 
 def recording(good_s: int, failing_s: int) -> Recording:
     outcomes = [Outcome.OK] * good_s * 10 + [Outcome.TIMEOUT] * failing_s * 10
-    samples = [Sample(n, n / 10, n / 10, n / 10 + 0.01, outcome) for n, outcome in enumerate(outcomes)]
+    samples = [Sample.of("probe", n, n / 10, n / 10, n / 10 + 0.01, outcome) for n, outcome in enumerate(outcomes)]
     return Recording(targets=[Target(name="app", kind="app", url="", interval_s=0.1)], samples={"app": samples})
 
 

@@ -54,10 +54,10 @@ class FakeRun:
 
     def _failed(self, name: str) -> list[Sample]:
         at = self.failed.get(name)
-        return [] if at is None else [Sample(0, at, at, at, Outcome.TIMEOUT)]
+        return [] if at is None else [Sample.of("probe", 0, at, at, at, Outcome.TIMEOUT)]
 
     def _succeeded(self) -> list[Sample]:
-        return [Sample(n, self.time, self.time, self.time, Outcome.OK) for n in range(1, 10)]
+        return [Sample.of("probe", n, self.time, self.time, self.time, Outcome.OK) for n in range(1, 10)]
 
 
 @pytest.mark.parametrize(

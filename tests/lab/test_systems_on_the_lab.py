@@ -10,7 +10,7 @@ import pytest
 
 from evenkeel.audit.verdict import Outcome
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.clients.data import evaluation
+from evenkeel.chaos.checks import data_writes
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import final_checks
 from evenkeel.chaos.result import Result
@@ -88,7 +88,7 @@ def test_no_acknowledged_object_is_lost_when_a_member_of_the_object_store_dies(l
             wait_for_writes(history, 50)
 
         account, _ = check(store.client_url(access), tmp_path, meanwhile, rate=10)
-    assert evaluation.verdict(account) is Verdict.PASS, evaluation.explain(account)
+    assert data_writes.verdict(account) is Verdict.PASS, data_writes.explain(account)
 
 
 @seen_failing("REC-27", "REC-47")

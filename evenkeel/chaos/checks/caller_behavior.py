@@ -10,7 +10,7 @@ import msgspec
 
 from evenkeel.base.result.dependency_outcomes import Recovery, Response
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, Target
-from evenkeel.chaos.clients.prober.sample import FAILURE_MESSAGES, Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 
 MIN_FAILURES = 3  # fewer, or a smaller share, may have another cause
 MIN_FAILED_SHARE = 0.05
@@ -32,7 +32,7 @@ class Series(NamedTuple):
 
     def between(self, start: float, end: float) -> list[Sample]:
         """Return the samples that were sent from `start` until before `end`."""
-        return [sample for sample in self.samples if start <= sample.started < end]
+        return [sample for sample in self.samples if start <= sample.start < end]
 
 
 class Periods(msgspec.Struct, frozen=True, kw_only=True):
@@ -77,7 +77,7 @@ def recovery(all_series: Sequence[Series], rolled_back: float, *, waited: bool) 
     """
     probes = [series for series in all_series if series.target.kind != LONG_TIMEOUT and series.samples]
     for series in probes if waited else ():
-        last = series.samples[-1].started
+        last = series.samples[-1].start
         latest = series.between(max(rolled_back, last - STILL_FAILING_S), float("inf"))
         if (failed := sum(not sample.ok for sample in latest)) >= MIN_FAILURES:
             counts = f"{failed} of the last {len(latest)} requests {series.target.request}"
@@ -85,7 +85,7 @@ def recovery(all_series: Sequence[Series], rolled_back: float, *, waited: bool) 
     if not any(series.target.functional for series in probes):
         return Recovery.UNKNOWN, "no real request was sent to it"
     for series in probes:
-        start = series.samples[-1].started - RECOVERED_FOR_S
+        start = series.samples[-1].start - RECOVERED_FOR_S
         if start < rolled_back or not all(sample.ok for sample in series.between(start, float("inf"))):
             return Recovery.UNKNOWN, f"{series.target.request} was not seen to succeed steadily after the rollback"
     return Recovery.YES, ""
@@ -102,8 +102,8 @@ def _hang(all_series: Sequence[Series], periods: Periods) -> str:
             return f"{request} got no response within {series.target.timeout_s:g} s"
         # A caller that begins to hang later, as when a cache expires, is released before that timeout.
         release = min(periods.released, periods.ended)
-        answered_s = max((sample.latency for sample in samples if sample.finished < release), default=0.0)
-        waited_s = max((release - sample.started for sample in samples if sample.finished >= release), default=0.0)
+        answered_s = max((sample.duration_s for sample in samples if sample.end < release), default=0.0)
+        waited_s = max((release - sample.start for sample in samples if sample.end >= release), default=0.0)
         if release == periods.released and waited_s >= max(MIN_INTERRUPTED_WAIT_S, answered_s + TIMEOUT_TOLERANCE_S):
             return f"{request} got no response for {waited_s:.0f} s, until the packets were no longer dropped"
     return ""
@@ -115,7 +115,7 @@ def _failure(all_series: Sequence[Series], periods: Periods, *, starved: bool) -
     counted = [(target, sent, [sample for sample in sent if not sample.ok]) for target, sent in windows if sent]
     target, sent, failed = max(counted, key=lambda each: (len(each[2]) >= MIN_FAILURES, len(each[2]) / len(each[1])))
     outcome = max(failed, key=lambda sample: sum(other.outcome is sample.outcome for other in failed))
-    reason = FAILURE_MESSAGES.get(outcome.outcome, f"status {outcome.status}")
+    reason = outcome.error
     if outcome.outcome is Outcome.TIMEOUT:
         reason = f"later than the probe's timeout of {target.timeout_s:g} s"
     evidence = f"{len(failed)} of {len(sent)} requests {target.request} failed ({reason})"
@@ -138,8 +138,8 @@ def _is_covered(series: Series, periods: Periods) -> bool:
 
 def _latency(functional: Sequence[Series], periods: Periods) -> tuple[Response, str]:
     for series in functional:
-        before = [sample.latency for sample in series.between(periods.baseline, periods.injected) if sample.ok]
-        during = [sample.latency for sample in series.between(periods.in_place, periods.released)]
+        before = [sample.duration_s for sample in series.between(periods.baseline, periods.injected) if sample.ok]
+        during = [sample.duration_s for sample in series.between(periods.in_place, periods.released)]
         if not before or not during:
             continue
         if median(during) >= max(MIN_SLOWDOWN * median(before), median(before) + MIN_ADDED_LATENCY_S):

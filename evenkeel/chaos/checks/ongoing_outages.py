@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
+from evenkeel.chaos.clients.outages import longest_partial_outage
 from evenkeel.chaos.clients.prober.outage import compute_outage
-from evenkeel.chaos.clients.prober.partial import longest_partial_outage
 from evenkeel.chaos.clients.prober.sample import Recording
 
 MIN_PROBE_RESULT_WAIT_S = 3.0  # results from inside the cluster arrive with the delay of a log request

@@ -9,11 +9,12 @@ from statistics import fmean, median
 
 from msgspec import Struct
 
-from evenkeel.chaos.clients.prober.latency import quantile
+from evenkeel.chaos.clients.outages import longest_silence
 from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history.calls import Call, CallHistory, by_name
 from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.latency import quantile
 from evenkeel.chaos.history.poll_history import NEVER
 
 JITTER_S = 0.25  # by which a busy machine may delay a call
@@ -100,11 +101,11 @@ def max_outage_s(span: Span) -> float:
     """
     calls = _calls(span)
     later = by_name(call for call in span.history.calls if call.start > span.end)
-    longest_s = outages.longest_silence_s(calls, span.start, span.end)
+    longest_s = longest_silence(calls, span.start, span.end).length
     for name, named in by_name(calls).items():
         if any(call.error or call.duration_s > outages.RESOLUTION_S for call in named):
             named += _until_recovery(named, later.get(name, ()))
-            longest_s = max(longest_s, outages.failing_s(named), outages.longest_silence_s(named, span.start, span.end))
+            longest_s = max(longest_s, outages.failing_s(named), longest_silence(named, span.start, span.end).length)
     return longest_s
 
 

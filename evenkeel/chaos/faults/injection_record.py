@@ -10,7 +10,7 @@ import msgspec
 from evenkeel.base.profile import Profile
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.prober.outage import RESOLUTION_S, SUCCESS_THRESHOLD
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample, conclusive
 from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, NEVER
 from evenkeel.chaos.result import Check, checked
 
@@ -35,9 +35,7 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
 
     def sent(self, target: str, begin: float, end: float) -> list[Sample]:
         """Return the evaluable samples of `target` that started at or after `begin` and finished by `end`."""
-        return [
-            sample for sample in self._evaluable_samples(target) if sample.started >= begin and sample.finished <= end
-        ]
+        return [sample for sample in self._evaluable_samples(target) if sample.start >= begin and sample.end <= end]
 
     def recovery_time(self, target: str) -> float | None:
         """Return the seconds from the start of the rollback until `target` responded steadily, or None if never."""
@@ -94,7 +92,7 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
             return checked(name, False, f"{message} (keys {join_truncated(list(map(str, accepted)))})")
         ends = [
             begin,
-            *sorted(sample.finished for sample in during),
+            *sorted(sample.end for sample in during),
             *([] if self.rollback_started == NEVER else [self.rollback_started]),
         ]
         longest_gap = max(later - earlier for earlier, later in pairwise(ends))
@@ -114,11 +112,9 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         limit_s = self.limit("refusal")
         failed = [sample for target in targets for sample in self._evaluable_samples(target) if not sample.ok]
         failed = [
-            sample
-            for sample in failed
-            if self.injected <= sample.scheduled and sample.finished <= self.rollback_started
+            sample for sample in failed if self.injected <= sample.scheduled and sample.end <= self.rollback_started
         ]
-        late = [sample for sample in failed if sample.finished - self.injected > limit_s]
+        late = [sample for sample in failed if sample.end - self.injected > limit_s]
         hung = sum(sample.outcome is Outcome.TIMEOUT for sample in late)
         if not failed:
             return checked("clean-refusal", None, "no request failed")
@@ -130,4 +126,4 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         )
 
     def _evaluable_samples(self, target: str) -> list[Sample]:
-        return [sample for sample in self.samples.get(target, ()) if sample.outcome.conclusive]
+        return conclusive(self.samples.get(target, ()))

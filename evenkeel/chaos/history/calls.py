@@ -9,7 +9,7 @@ from msgspec import Struct
 
 
 class Call(Struct, frozen=True, gc=False):
-    """A request, or a call of a function, whose outcome is known. `error` is empty if it succeeded."""
+    """A probe, a request, a write or a call of a function that has ended. `error` is empty if it succeeded."""
 
     name: str
     start: float
@@ -20,6 +20,11 @@ class Call(Struct, frozen=True, gc=False):
     def end(self) -> float:
         """The time of the response, the error or the timeout."""
         return self.start + self.duration_s
+
+    @property
+    def ok(self) -> bool:
+        """Whether it succeeded."""
+        return not self.error
 
 
 class CallHistory(Struct, frozen=True):

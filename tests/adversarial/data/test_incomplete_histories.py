@@ -9,9 +9,9 @@ import msgspec
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.clients.data.evaluation import evaluate, explain, verdict
+from evenkeel.chaos.checks.data_writes import explain, verdict
 from evenkeel.chaos.clients.data.history import HistoryError, Outcome, WriteRecord
-from tests.chaos.data.histories import SECOND, acknowledged, history, stored, writes
+from tests.chaos.data.histories import SECOND, acknowledged, evaluate, history, stored, writes
 
 
 def test_history_without_writes_is_unknown(tmp_path: Path) -> None:

@@ -11,12 +11,13 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
+from evenkeel.chaos.checks.data_writes import explain, verdict
 from evenkeel.chaos.clients.data import readback
-from evenkeel.chaos.clients.data.evaluation import evaluate, explain, verdict
 from evenkeel.chaos.clients.data.writer import Writer
 from evenkeel.chaos.history.writes import DUPLICATED, LOST
 from tests.chaos.data import servers
 from tests.chaos.data.checking import RATE, wait_for_writes
+from tests.chaos.data.histories import evaluate
 from tests.chaos.data.servers import Server
 
 pytestmark = pytest.mark.integration

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.chaos.checks.acknowledged_writes import MAX_PAGES
+from evenkeel.chaos.clients.probes.api_writes import MAX_PAGES
 from tests.adversarial.writes.writes import StubApi, acknowledged, check_writes, page, stored_write
 
 

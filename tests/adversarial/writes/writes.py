@@ -7,8 +7,9 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.checks import acknowledged_writes
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.experiment.measuring.final_checks import check_api_writes
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.run_namespace import RUN_LABEL
 from evenkeel.kube.rest import Rest, RestError
@@ -19,7 +20,7 @@ INJECTED, HEALED = 2.0, 4.0
 
 def acknowledged(count: int = 60) -> list[Sample]:
     """Return `count` samples of successful writes, ten per second."""
-    return [Sample(n, n / 10, n / 10, n / 10 + 0.01, Outcome.OK) for n in range(count)]
+    return [Sample.of("probe", n, n / 10, n / 10, n / 10 + 0.01, Outcome.OK) for n in range(count)]
 
 
 def stored_write(key: int, run: str = RUN) -> dict[str, Any]:
@@ -50,4 +51,4 @@ class StubApi(Rest):
 
 
 def check_writes(api: StubApi, samples: list[Sample]) -> Check:
-    return acknowledged_writes.check(api, RUN, samples, injected=INJECTED, healed=HEALED)
+    return check_api_writes(api, RUN, samples, FaultTimes(injected=INJECTED, rollback_finished=HEALED), restores=False)

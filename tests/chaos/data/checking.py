@@ -8,10 +8,11 @@ from pathlib import Path
 from typing import Protocol
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.data import evaluation, history, readback
-from evenkeel.chaos.clients.data.evaluation import WriteSummary
+from evenkeel.chaos.checks.data_writes import WriteSummary
+from evenkeel.chaos.clients.data import history, readback
 from evenkeel.chaos.clients.data.history import Outcome, WriteRecord
 from evenkeel.chaos.clients.data.writer import Writer
+from tests.chaos.data.histories import evaluate
 from tests.chaos.data.servers import TIMEOUT_S, Link
 
 RATE = 400.0  # so that a test is short
@@ -51,7 +52,7 @@ def check(url: str, folder: Path, disrupt: Callable[[Path], None], rate: float =
     finally:
         writer.stop()
     readback.read_back(writer.path, url, TIMEOUT_S)
-    return evaluation.evaluate(writer.path), writer.path
+    return evaluate(writer.path), writer.path
 
 
 class ReplicatedSystem(Protocol):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+from evenkeel.chaos.checks import data_writes
 from evenkeel.chaos.clients.data.history import (
     Header,
     Outcome,
@@ -16,6 +17,7 @@ from evenkeel.chaos.clients.data.history import (
     StoredRange,
     WriteRecord,
     WriterEnd,
+    load,
 )
 
 HEADER = Header(
@@ -58,6 +60,10 @@ def history(folder: Path, *parts: Iterable[Record], ended: bool = True, name: st
             reader.add(record)
     reader.close()
     return path
+
+
+def evaluate(path: Path, **fault_times: float) -> data_writes.WriteSummary:
+    return data_writes.evaluate(load(path), **fault_times)
 
 
 def read(value: int | None, began: int, ended: int) -> RegisterOperation:

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from evenkeel.chaos.checks.linearizable import SearchLimitError, find_violation
 from evenkeel.chaos.clients.data.history import RegisterOperation
-from evenkeel.chaos.clients.data.linearizable import SearchLimitError, find_violation
 from tests.chaos.data.histories import read, swap, write
 
 

@@ -10,7 +10,7 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.data import evaluation
+from evenkeel.chaos.checks import data_writes
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data.checking import check, check_lagging_replica, wait_for_writes
 from tests.chaos.data.servers import TIMEOUT_S, Link, MariaDB, Server
@@ -68,7 +68,7 @@ def test_unreplicated_writes_are_reported_lost(home: Path, tmp_path: Path) -> No
     with ExitStack() as cleanup:
         system = ReplicatedServers(home, cleanup)
         summary = check_lagging_replica(system, tmp_path)
-    assert evaluation.verdict(summary) is Verdict.FAIL
+    assert data_writes.verdict(summary) is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert 50 <= summary.anomaly_counts[LOST] < summary.acknowledged - 20
 
@@ -87,5 +87,5 @@ def test_no_write_is_lost_with_semi_synchronous_replication(home: Path, tmp_path
             wait_for_writes(history, 20)
 
         summary, _ = check(system.url, tmp_path, disrupt)
-    assert evaluation.verdict(summary) is Verdict.PASS, evaluation.explain(summary)
+    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
     assert summary.in_doubt, "no write was on its way when the primary died: nothing was tested"

@@ -9,9 +9,11 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.data import evaluation, readback
+from evenkeel.chaos.checks import data_writes
+from evenkeel.chaos.clients.data import readback
 from evenkeel.chaos.clients.data.writer import Writer
 from tests.chaos.data import servers
+from tests.chaos.data.histories import evaluate
 from tests.chaos.data.servers import TIMEOUT_S, Server
 
 client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
@@ -97,6 +99,6 @@ def test_million_acknowledged_writes_survive_three_failovers(home: Path, tmp_pat
         finally:
             writer.stop()
         readback.read_back(writer.path, group.url, TIMEOUT_S)
-        summary = evaluation.evaluate(writer.path)
-    assert evaluation.verdict(summary) is Verdict.PASS, evaluation.explain(summary)
+        summary = evaluate(writer.path)
+    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
     assert summary.acknowledged >= WRITES

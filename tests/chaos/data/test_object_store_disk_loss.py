@@ -7,8 +7,9 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.clients.data import catalogue, evaluation
-from evenkeel.chaos.clients.data.evaluation import WriteSummary
+from evenkeel.chaos.checks import data_writes
+from evenkeel.chaos.checks.data_writes import WriteSummary
+from evenkeel.chaos.clients.data import catalogue
 from evenkeel.chaos.clients.data.system import DataError
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import object_store
@@ -43,14 +44,14 @@ def check_across_disk_loss(
 
 def test_listed_but_unreadable_objects_are_reported_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     summary = check_across_disk_loss(ONE_COPY, 1, tmp_path, monkeypatch)
-    assert evaluation.verdict(summary) is Verdict.FAIL
+    assert data_writes.verdict(summary) is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert 20 <= summary.anomaly_counts[LOST] <= summary.acknowledged - 20
 
 
 def test_a_store_with_two_copies_keeps_every_object(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     summary = check_across_disk_loss(TWO_COPIES, 2, tmp_path, monkeypatch, full_url=True)
-    assert evaluation.verdict(summary) is Verdict.PASS, evaluation.explain(summary)
+    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
 
 
 @pytest.mark.parametrize(

@@ -15,14 +15,15 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.data import evaluation, readback
+from evenkeel.chaos.checks import data_writes
+from evenkeel.chaos.checks.linearizable import find_violation
+from evenkeel.chaos.clients.data import readback
 from evenkeel.chaos.clients.data.catalogue import find
-from evenkeel.chaos.clients.data.linearizable import find_violation
 from evenkeel.chaos.clients.data.writer import Writer
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
 from tests.chaos.data.checking import check, check_lagging_replica, wait_for_writes
-from tests.chaos.data.histories import read, write
+from tests.chaos.data.histories import evaluate, read, write
 from tests.chaos.data.servers import TIMEOUT_S, Link, Postgres, Server
 
 pytestmark = pytest.mark.integration
@@ -83,10 +84,10 @@ def test_unreplicated_writes_are_reported_lost(home: Path, tmp_path: Path) -> No
     with ExitStack() as cleanup:
         system = ReplicatedServers(home, cleanup)
         summary = check_lagging_replica(system, tmp_path)
-    assert evaluation.verdict(summary) is Verdict.FAIL
+    assert data_writes.verdict(summary) is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert 50 <= summary.anomaly_counts[LOST] < summary.acknowledged - 20
-    assert len(summary.anomaly_examples[LOST]) == evaluation.MAX_LISTED_WRITES
+    assert len(summary.anomaly_examples[LOST]) == data_writes.MAX_LISTED_WRITES
 
 
 def test_stale_register_after_failover_is_not_linearizable(home: Path) -> None:
@@ -124,7 +125,7 @@ def test_no_write_is_lost_with_synchronous_replication(home: Path, tmp_path: Pat
             wait_for_writes(history, 20)
 
         summary, _ = check(system.url, tmp_path, disrupt)
-    assert evaluation.verdict(summary) is Verdict.PASS, evaluation.explain(summary)
+    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
     assert summary.in_doubt, "no write was on its way when the primary died: nothing was tested"
     assert summary.registers
 
@@ -142,6 +143,6 @@ def test_read_back_from_another_server_is_unknown(home: Path, tmp_path: Path) ->
         readback.read_back(writer.path, url, within_s=0)
     finally:
         server.kill()
-    summary = evaluation.evaluate(writer.path)
-    assert evaluation.verdict(summary) is Verdict.UNKNOWN
+    summary = evaluate(writer.path)
+    assert data_writes.verdict(summary) is Verdict.UNKNOWN
     assert "reaches another system" in " ".join(summary.errors)

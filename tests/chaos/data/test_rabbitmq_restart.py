@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.clients.data import evaluation
-from evenkeel.chaos.clients.data.evaluation import WriteSummary
+from evenkeel.chaos.checks import data_writes
+from evenkeel.chaos.checks.data_writes import WriteSummary
 from evenkeel.chaos.clients.data.systems import rabbitmq
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
@@ -50,7 +50,7 @@ def check_across_restart(broker: RabbitMQ, options: str, folder: Path) -> WriteS
 
 def test_transient_messages_are_reported_lost(broker: RabbitMQ, tmp_path: Path) -> None:
     summary = check_across_restart(broker, "?queue=classic&persistent=no", tmp_path)
-    assert evaluation.verdict(summary) is Verdict.FAIL
+    assert data_writes.verdict(summary) is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert 20 <= summary.anomaly_counts[LOST] <= summary.acknowledged - 20
 
@@ -61,4 +61,4 @@ def test_a_quorum_queue_keeps_every_confirmed_message(
     """A consumer holds at most `PREFETCH_COUNT` messages, so several consumers read the queue in turn."""
     monkeypatch.setattr(rabbitmq, "PREFETCH_COUNT", 15)
     summary = check_across_restart(broker, "", tmp_path)
-    assert evaluation.verdict(summary) is Verdict.PASS, evaluation.explain(summary)
+    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)

@@ -10,7 +10,7 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.data import evaluation
+from evenkeel.chaos.checks import data_writes
 from evenkeel.chaos.clients.data.catalogue import find
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
@@ -86,10 +86,10 @@ def test_unreplicated_writes_are_reported_lost(home: Path, tmp_path: Path) -> No
             wait_for_writes(history, 20)
 
         summary, _ = check(f"redis://127.0.0.1:{system.address.port}", tmp_path, disrupt)
-    assert evaluation.verdict(summary) is Verdict.FAIL
+    assert data_writes.verdict(summary) is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert 50 <= summary.anomaly_counts[LOST] < summary.acknowledged - 20
-    assert len(summary.anomaly_examples[LOST]) == evaluation.MAX_LISTED_WRITES
+    assert len(summary.anomaly_examples[LOST]) == data_writes.MAX_LISTED_WRITES
 
 
 def test_no_write_is_lost_that_waited_for_a_replica(home: Path, tmp_path: Path) -> None:
@@ -110,7 +110,7 @@ def test_no_write_is_lost_that_waited_for_a_replica(home: Path, tmp_path: Path) 
             wait_for_writes(history, 20)
 
         summary, _ = check(f"redis://127.0.0.1:{system.address.port}?wait=1", tmp_path, disrupt)
-    assert evaluation.verdict(summary) is Verdict.PASS, evaluation.explain(summary)
+    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
     assert summary.in_doubt, "no write was on its way when the primary died: nothing was tested"
 
 
@@ -130,7 +130,7 @@ def test_clients_find_the_new_primary_through_sentinel(home: Path, tmp_path: Pat
             wait_for_writes(history, 20)
 
         summary, _ = check(f"redis+sentinel://127.0.0.1:{sentinel.port}/shop/0?wait=1", tmp_path, disrupt)
-    assert evaluation.verdict(summary) is Verdict.PASS, evaluation.explain(summary)
+    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
 
 
 def test_client_can_reconnect_more_than_100_times(home: Path) -> None:

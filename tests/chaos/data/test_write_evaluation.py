@@ -10,18 +10,16 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.clients.data import evaluation
-from evenkeel.chaos.clients.data.evaluation import (
+from evenkeel.chaos.checks.data_writes import (
     OUT_OF_ORDER,
     REFUSED_BUT_STORED,
-    coverage_gaps,
-    evaluate,
     explain,
     verdict,
 )
 from evenkeel.chaos.clients.data.history import Outcome
+from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.writes import DUPLICATED, LOST
-from tests.chaos.data.histories import acknowledged, history, stored, writes
+from tests.chaos.data.histories import acknowledged, evaluate, history, stored, writes
 
 OK = Outcome.ACKNOWLEDGED
 IN_DOUBT = Outcome.IN_DOUBT
@@ -74,11 +72,15 @@ def test_only_the_first_lost_writes_are_listed(tmp_path: Path) -> None:
 
 
 def test_unknown_unless_writes_span_the_fault(tmp_path: Path) -> None:
-    summary = evaluate(history(tmp_path, acknowledged(9), stored(range(9))))  # the clock stood at 5 s when they began
-    assert verdict(summary, injected=9.0, healed=11.0) is Verdict.PASS
-    assert coverage_gaps(summary, 5.5, 8.0) == ["no write was acknowledged before the fault"]
-    assert coverage_gaps(summary, 9.0, 20.0) == ["no write was acknowledged after the fault was over"]
-    assert verdict(summary, 9.0, 20.0) is verdict(summary, 5.5, 8.0) is verdict(summary, 9.0, None) is Verdict.UNKNOWN
+    path = history(tmp_path, acknowledged(9), stored(range(9)))  # the first ends at 6.5 s, and the last begins at 14 s
+    assert verdict(evaluate(path, injected=6.5, healed=14.0)) is Verdict.PASS
+    for injected, healed in ((6.4, 8.0), (9.0, 14.1), (9.0, NEVER)):
+        assert verdict(evaluate(path, injected=injected, healed=healed)) is Verdict.UNKNOWN
+
+
+def test_the_write_of_the_read_back_does_not_show_that_clients_can_write_again(tmp_path: Path) -> None:
+    path = history(tmp_path, [*acknowledged(3), *acknowledged(9, client=0)], stored(range(3)))
+    assert verdict(evaluate(path, injected=7.0, healed=11.0)) is Verdict.UNKNOWN
 
 
 @given(st.lists(st.sampled_from(Outcome), min_size=1, max_size=12), st.data())
@@ -99,4 +101,4 @@ def test_anomaly_counts_match_a_brute_force_count(outcomes: list[Outcome], data:
         OUT_OF_ORDER: sum(occurrences[n] == 1 and outcomes[n] is OK for n in late),
     }
     assert summary.anomaly_counts == {anomaly: count for anomaly, count in expected_counts.items() if count}
-    assert (evaluation.verdict(summary) is Verdict.FAIL) == any(expected_counts.values())
+    assert (verdict(summary) is Verdict.FAIL) == any(expected_counts.values())

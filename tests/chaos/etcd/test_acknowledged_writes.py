@@ -11,7 +11,7 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.data import evaluation
+from evenkeel.chaos.checks import data_writes
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data.checking import check, wait_for_writes
 from tests.chaos.etcd.local_etcd import NAMES, LocalEtcd
@@ -44,7 +44,7 @@ def test_no_acknowledged_write_is_lost_when_the_leader_dies(local_etcd: LocalEtc
         wait_for_writes(history, 200)
 
     account, _ = check(url(local_etcd), tmp_path, meanwhile)
-    assert evaluation.verdict(account) is Verdict.PASS, evaluation.explain(account)
+    assert data_writes.verdict(account) is Verdict.PASS, data_writes.explain(account)
     assert account.in_doubt, "no write was on its way when the leader died: nothing was tested"
 
 
@@ -66,5 +66,5 @@ def test_lost_writes_are_reported_when_members_start_from_stale_data(local_etcd:
         wait_for_writes(history, 20)
 
     account, _ = check(url(local_etcd), tmp_path, meanwhile)
-    assert evaluation.verdict(account) is Verdict.FAIL
+    assert data_writes.verdict(account) is Verdict.FAIL
     assert account.anomaly_counts[LOST] >= 50

@@ -43,7 +43,7 @@ def test_every_target_has_its_impairment() -> None:
 def sample(n: int, *, ok: bool = True, latency_s: float = 0.01) -> Sample:
     at = n * 0.05
     outcome = Outcome.OK if ok else Outcome.TIMEOUT
-    return Sample(seq=n, scheduled=at, started=at, finished=at + latency_s, outcome=outcome)
+    return Sample.of("probe", n, at, at, at + latency_s, outcome)
 
 
 def check_verdicts(samples: list[Sample]) -> dict[str, str]:

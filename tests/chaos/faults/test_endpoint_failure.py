@@ -29,7 +29,7 @@ def injection_record(*, fails_until: float, probed_until: float = 60.0) -> Injec
         at = number / 10
         fails = INJECTED <= at < INJECTED + fails_until and number % 4 == 0
         outcome = Outcome.REFUSED if fails else Outcome.OK
-        samples.append(Sample(seq=number, scheduled=at, started=at, finished=at + 0.01, outcome=outcome))
+        samples.append(Sample.of("probe", number, at, at, at + 0.01, outcome))
     return InjectionRecord(
         fault="F-28",
         profile=profile.load("lab"),

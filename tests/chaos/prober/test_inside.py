@@ -100,7 +100,7 @@ def run(
         text, _ = process.communicate(timeout=60)
     finally:
         process.kill()
-    return text, [sample for line in inside.parse_log(text, KEY) for sample in line.samples]
+    return text, [sample for line in inside.parse_log(text, KEY, [target]) for sample in line.samples]
 
 
 def outcomes(samples: list[Sample]) -> set[Outcome]:
@@ -114,7 +114,7 @@ def test_healthy_service_gives_ordered_ok_samples(
     _, samples = run(http(serve(OK_RESPONSE)), names.resolver(tmp_path))
     assert outcomes(samples) == {Outcome.OK}
     assert [s.seq for s in samples] == list(range(len(samples)))
-    assert all(s.scheduled <= s.started <= s.finished for s in samples)
+    assert all(s.scheduled <= s.start <= s.end for s in samples)
 
 
 @pytest.mark.parametrize(
@@ -194,15 +194,19 @@ def test_c_constants_match_the_python_constants() -> None:
 def test_log_with_another_key_is_rejected() -> None:
     text = f"{inside.FORMAT} 9999\n0 100000 0,0,0,200,50000,50100,50200\n"
     with pytest.raises(inside.LogError, match="don't carry the key"):
-        inside.parse_log(text, KEY)
+        inside.parse_log(text, KEY, [http(80)])
 
 
 def test_startup_error_of_the_binary_is_reported() -> None:
     with pytest.raises(inside.LogError, match="did not start: exec /evenkeel/prober: exec format error"):
-        inside.parse_log("exec /evenkeel/prober: exec format error\n", KEY)
+        inside.parse_log("exec /evenkeel/prober: exec format error\n", KEY, [http(80)])
 
 
 def test_truncated_log_lines_are_skipped() -> None:
     complete_line = "7 800000 0,6,0,200,650000,650100,650200"
     text = f"{complete_line}\n8 900000 0,7,0,2\n9 1000000 0,8,0,200,850000,850100,850200\n10 1100000 0,9,0,200,95"
-    assert [line.number for line in inside.parse_log(text, KEY)] == [7, 9]
+    assert [line.number for line in inside.parse_log(text, KEY, [http(80)])] == [7, 9]
+
+
+def test_a_line_about_an_unknown_target_is_skipped() -> None:
+    assert inside.parse_log("7 800000 1,6,0,200,650000,650100,650200\n", KEY, [http(80)]) == []

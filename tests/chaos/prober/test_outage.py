@@ -31,7 +31,7 @@ no_deadline = settings(deadline=None)  # on a busy machine a deadline is a matte
 
 def sample(seq: int, outcome: Outcome = Outcome.OK, late: float = 0.0, took: float = 0.004) -> Sample:
     due = seq * INTERVAL
-    return Sample(seq, due, due + late, due + late + took, outcome)
+    return Sample.of("probe", seq, due, due + late, due + late + took, outcome)
 
 
 def series(text: str, bad: Outcome = Outcome.REFUSED) -> list[Sample]:
@@ -80,7 +80,7 @@ def test_a_skipped_probe_is_neither_a_request_nor_a_failure() -> None:
 
 
 def test_timeout_during_a_prober_stall_is_not_counted() -> None:
-    timed_out = Sample(4, 0.2, 0.2, 1.2, Outcome.TIMEOUT)
+    timed_out = Sample.of("probe", 4, 0.2, 0.2, 1.2, Outcome.TIMEOUT)
     samples = [*series("...."), timed_out, *[sample(i) for i in range(30, 40)]]
     assert compute_outage(samples, INTERVAL).failed == 1
     excused = compute_outage(samples, INTERVAL, prober_stalls=[Interval(0.25, 1.19)])
@@ -89,7 +89,11 @@ def test_timeout_during_a_prober_stall_is_not_counted() -> None:
 
 
 def test_a_short_stall_does_not_excuse_a_long_timeout() -> None:
-    samples = [*series("...."), Sample(4, 0.2, 0.2, 1.2, Outcome.TIMEOUT), *[sample(i) for i in range(5, 40)]]
+    samples = [
+        *series("...."),
+        Sample.of("probe", 4, 0.2, 0.2, 1.2, Outcome.TIMEOUT),
+        *[sample(i) for i in range(5, 40)],
+    ]
     assert compute_outage(samples, INTERVAL, prober_stalls=[Interval(0.3, 0.34)]).failed == 1
 
 
@@ -108,7 +112,7 @@ def test_reference_outage_also_excuses_probes_that_finished_early() -> None:
 
 
 def test_reference_outage_extends_to_its_next_successful_response() -> None:
-    slow_success = Sample(5, 0.25, 0.25, 0.45, Outcome.OK)
+    slow_success = Sample.of("probe", 5, 0.25, 0.25, 0.45, Outcome.OK)
     reference = [*series("...xx"), slow_success, *[sample(i) for i in range(6, 12)]]
     [reference_outage] = possible_outages(reference, compute_outage(reference, INTERVAL).windows)
     assert (reference_outage.start, reference_outage.end) == (pytest.approx(0.1), 0.45)

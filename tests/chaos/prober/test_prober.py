@@ -86,7 +86,7 @@ def test_a_target_that_hangs_does_not_stop_the_schedule(server: LocalServer, tmp
     samples = probe(tmp_path, 1.0, Target(name="t", url=server.url, interval_s=0.02, timeout_s=0.3))["t"]
     assert 40 <= len(samples) <= 60
     assert outcomes(samples) == {Outcome.TIMEOUT}
-    assert all(0.25 < s.latency < 0.6 for s in samples if s.outcome.conclusive)
+    assert all(0.25 < s.duration_s < 0.6 for s in samples if s.outcome.conclusive)
 
 
 @pytest.mark.parametrize(
@@ -286,7 +286,7 @@ def test_truncated_last_record_is_skipped(server: LocalServer, tmp_path: Path) -
     path.write_bytes(b"".join(lines) + last[:-5])
     assert len(read(path).samples["t"]) == whole - 1
     assert read(path).suspended_s is None
-    assert msgspec.json.decode(lines[0])["format"] == "evenkeel.samples/v3"
+    assert msgspec.json.decode(lines[0])["format"] == "evenkeel.samples/v4"
 
 
 @pytest.mark.parametrize("cut", [slice(1, 2), slice(1, 3), slice(-2, -1)], ids=["first", "two", "last"])

@@ -59,7 +59,7 @@ def target(url: str, **fields: Any) -> Target:
 def from_outside(url: str, **fields: Any) -> Outcome:
     async def first() -> Sample:
         samples: asyncio.Queue[Sample] = asyncio.Queue()
-        task = asyncio.create_task(ProbeScheduler(0, target(url, **fields), samples.put_nowait).run(time.monotonic()))
+        task = asyncio.create_task(ProbeScheduler(target(url, **fields), samples.put_nowait).run(time.monotonic()))
         sample = await samples.get()
         task.cancel()
         return sample
@@ -77,7 +77,10 @@ def send(request: pytest.FixtureRequest, tmp_path: Path) -> Send:
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
             assert process.stdout is not None
             sample = next(
-                sample for text in process.stdout for line in inside.parse_log(text, "key") for sample in line.samples
+                sample
+                for text in process.stdout
+                for line in inside.parse_log(text, "key", [probed])
+                for sample in line.samples
             )
             process.kill()
         return sample.outcome

@@ -52,7 +52,7 @@ DB = Row(name="shop/db", workloads=["Deployment shop/db"], cells=CELLS)
 def samples(seconds: float, outcome: Callable[[float], Outcome]) -> Iterator[Sample]:
     for seq in range(round(seconds / INTERVAL_S)):
         due = (seq + 0.5) * INTERVAL_S
-        yield Sample(seq, due, due, due + 0.001, outcome(due))
+        yield Sample.of("probe", seq, due, due, due + 0.001, outcome(due))
 
 
 def during(spans: Sequence[tuple[float, float]], outcome: Outcome = Outcome.REFUSED) -> Callable[[float], Outcome]:

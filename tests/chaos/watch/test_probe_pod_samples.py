@@ -18,7 +18,10 @@ Pod = tuple[Witness, Recording]
 
 def pod(start: float, end: float, fails: Callable[[float], bool] = lambda at: False, *, lost: bool = False) -> Pod:
     due = [start + seq * TARGET.interval_s for seq in range(round((end - start) / TARGET.interval_s))]
-    samples = [Sample(n, at, at, at + 0.001, Outcome.REFUSED if fails(at) else Outcome.OK) for n, at in enumerate(due)]
+    samples = [
+        Sample.of("probe", n, at, at, at + 0.001, Outcome.REFUSED if fails(at) else Outcome.OK)
+        for n, at in enumerate(due)
+    ]
     witness = Witness()
     if lost:
         witness.doubt(end, end + 10)

@@ -35,7 +35,7 @@ def probes(fails: Callable[[float, int], bool], until: float = 60.0) -> list[Sam
     for number in range(int(until / INTERVAL_S)):
         at = number * INTERVAL_S
         outcome = Outcome.REFUSED if at > INJECTED_S and fails(at - INJECTED_S, number) else Outcome.OK
-        samples.append(Sample(number, at, at, at + 0.01, outcome))
+        samples.append(Sample.of("probe", number, at, at, at + 0.01, outcome))
     return samples
 
 

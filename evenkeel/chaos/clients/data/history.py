@@ -11,6 +11,8 @@ import gzip
 import os
 import time
 import zlib
+from array import array
+from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import suppress
 from enum import StrEnum
@@ -20,6 +22,7 @@ from typing import Annotated
 import msgspec
 
 from evenkeel.base.confidentiality import private_files
+from evenkeel.chaos.history.calls import Call
 
 FORMAT = "evenkeel.data/v1"
 SUFFIX = ".data.gz"
@@ -165,6 +168,65 @@ class Recorder:
             self.flush()
         finally:
             os.close(self._file)
+
+
+class ClientWrites:
+    """The writes of one client by their number. There may be millions, so they become calls only when iterated."""
+
+    def __init__(self, header: Header) -> None:
+        self.outcomes: list[Outcome] = []
+        self.began_us, self.took_us = array("Q"), array("Q")
+        self.stored: list[range] = []  # the numbers that the last attempt has read back, in their order
+        self._zero_us = header.monotonic_ns // 1000
+
+    def __iter__(self) -> Iterator[Call]:
+        for outcome, began_us, took_us in zip(self.outcomes, self.began_us, self.took_us, strict=True):
+            error = "" if outcome is Outcome.ACKNOWLEDGED else outcome
+            yield Call("write", (self._zero_us + began_us) / 1e6, took_us / 1e6, error)
+
+
+class WriteHistory(msgspec.Struct):
+    """The content of a history file."""
+
+    header: Header
+    clients: dict[int, ClientWrites]
+    registers: dict[int, list[RegisterOperation]] = {}
+    errors: list[str] = []
+    writer_stopped: bool = False
+    is_read_back: bool = False
+
+
+def load(path: Path) -> WriteHistory:
+    """Read a whole history. Raises `HistoryError` or `OSError`, as `read` does."""
+    header, records = read(path)
+    history = WriteHistory(header, defaultdict(lambda: ClientWrites(header)))
+    for record in records:
+        match record:
+            case WriteRecord():
+                writes = history.clients[record.client]
+                if record.number != len(writes.outcomes) or (record.number and record.began_us < writes.began_us[-1]):
+                    raise HistoryError(
+                        f"{path} was changed after it was written, or the clock went back: client {record.client}'s "
+                        f"write {record.number} follows write {len(writes.outcomes) - 1}"
+                    )
+                writes.outcomes.append(record.outcome)
+                writes.began_us.append(record.began_us)
+                writes.took_us.append(record.took_us)
+            case StoredRange():
+                history.clients[record.client].stored.append(range(record.first, record.last + 1))
+            case RegisterOperation():
+                history.registers.setdefault(record.register, []).append(record)
+            case ReadBackStart():
+                history.is_read_back = False
+                for writes in history.clients.values():
+                    writes.stored.clear()
+            case ReadBackEnd():
+                history.is_read_back = True
+            case WriterEnd():
+                history.writer_stopped = True
+            case ErrorRecord():
+                history.errors.append(record.text)
+    return history
 
 
 def read(path: Path) -> tuple[Header, Iterator[Record]]:

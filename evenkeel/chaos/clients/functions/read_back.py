@@ -13,7 +13,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.figures import NotMeasuredError
 from evenkeel.chaos.clients.functions.caller import Caller, describe
 from evenkeel.chaos.history.calls import Call
-from evenkeel.chaos.history.writes import LOST, anomalies
+from evenkeel.chaos.history.writes import LOST, NONE_ACKNOWLEDGED, anomalies
 
 ReadBack = Callable[[], Iterable[Any] | AsyncIterable[Any] | Awaitable[Iterable[Any]]]
 
@@ -36,7 +36,7 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
     numbers = range(first, first + len(writes))
     acknowledged = [number for number, write in zip(numbers, writes, strict=True) if not write.error]
     if not acknowledged:
-        raise NotMeasuredError("no write was acknowledged, so none could be lost")
+        raise NotMeasuredError(NONE_ACKNOWLEDGED)
     timeout_s = max(timeout_s, MIN_TIMEOUT_S)
     found, problem = None, ""
     with closing(Caller()) as caller:

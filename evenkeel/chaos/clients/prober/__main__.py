@@ -57,7 +57,7 @@ async def probe(config: Config) -> str:
     loop.call_later(config.max_duration_s, end, f"its maximum duration of {config.max_duration_s:g} s was over")
 
     with contextlib.closing(Writer(Path(config.samples), config.targets)) as writer:
-        schedulers = [ProbeScheduler(number, target, writer.add) for number, target in enumerate(config.targets)]
+        schedulers = [ProbeScheduler(target, writer.add) for target in config.targets]
         for scheduler in schedulers:
             scheduler.set_endpoint(config.api)
         loop.add_reader(0, _read_commands, bytearray(), schedulers, end)

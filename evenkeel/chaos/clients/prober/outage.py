@@ -19,23 +19,14 @@ from collections.abc import Iterable, Sequence
 
 import msgspec
 
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ERRORS, Outcome, Sample, conclusive
 
 SUCCESS_THRESHOLD = 3  # this many consecutive successes end an outage; a single one may be luck
 STALL_THRESHOLD_S = 0.025  # a probe this late means that the prober did not run
 RESOLUTION_S = 0.25  # shorter gaps are ignored: busy machines delay the prober by tens of milliseconds
 
-NOT_SENT_REASON = "no probe was sent"
-INCONCLUSIVE_REASONS = {
-    Outcome.SKIPPED: NOT_SENT_REASON,
-    Outcome.UNAUTHORIZED: "the cluster credentials were expired or rejected (401)",
-    Outcome.NO_PROXY: "the proxy could not be used",
-    Outcome.CACHED: "responses came from a cache",
-    Outcome.UNSEEN: "the prober did not run",
-    Outcome.TIMEOUT: "the prober did not run",  # only for a timeout during a stall
-    Outcome.ABANDONED: "the prober was stopped before the responses arrived",
-}
-NO_ACCESS_REASONS = (INCONCLUSIVE_REASONS[Outcome.UNAUTHORIZED], INCONCLUSIVE_REASONS[Outcome.NO_PROXY])
+NOT_SENT_REASON = ERRORS[Outcome.SKIPPED]
+NO_ACCESS_REASONS = (ERRORS[Outcome.UNAUTHORIZED], ERRORS[Outcome.NO_PROXY])
 REFERENCE_FAILED = "the reference target failed too"
 
 
@@ -114,10 +105,10 @@ def find_stalls(targets: Iterable[Sequence[Sample]]) -> list[Interval]:
     `targets` has one sequence of samples for each target.
     """
     return merge_intervals(
-        Interval(s.scheduled, s.started)
+        Interval(s.scheduled, s.start)
         for samples in targets
         for s in samples
-        if s.started - s.scheduled > STALL_THRESHOLD_S or s.outcome is Outcome.SKIPPED
+        if s.start - s.scheduled > STALL_THRESHOLD_S or s.outcome is Outcome.SKIPPED
     )
 
 
@@ -140,8 +131,8 @@ def possible_outages(samples: Sequence[Sample], windows: Iterable[Window]) -> li
         after = bisect_left(due, window.end)
         intervals.append(
             Interval(
-                successes[before].started if before >= 0 else window.start,
-                successes[after].finished if after < len(successes) else window.end,
+                successes[before].start if before >= 0 else window.start,
+                successes[after].end if after < len(successes) else window.end,
             )
         )
     return intervals
@@ -159,19 +150,15 @@ def inconclusive_reason(
     if sample.ok:
         return ""
     if not sample.outcome.conclusive:
-        return INCONCLUSIVE_REASONS[sample.outcome]
+        return sample.error
     # A timer may send a probe a little early, so that it ends before it was due.
     if any(
-        interval.start < sample.finished and min(sample.scheduled, sample.started) < interval.end
-        for interval in reference
+        interval.start < sample.end and min(sample.scheduled, sample.start) < interval.end for interval in reference
     ):
         return REFERENCE_FAILED
-    elapsed_s = sample.finished - sample.scheduled
-    if (
-        sample.outcome is Outcome.TIMEOUT
-        and overlap(prober_stalls, sample.scheduled, sample.finished) > elapsed_s / 2 > 0
-    ):
-        return INCONCLUSIVE_REASONS[Outcome.TIMEOUT]
+    elapsed_s = sample.end - sample.scheduled
+    if sample.outcome is Outcome.TIMEOUT and overlap(prober_stalls, sample.scheduled, sample.end) > elapsed_s / 2 > 0:
+        return ERRORS[Outcome.UNSEEN]
     return ""
 
 
@@ -201,7 +188,7 @@ class _UnhealthyPeriod:
             return None
         start = parts[0][0].scheduled
         duration = self.end - start - sum(hole.length for hole in self.holes if hole.start > start)
-        at_least = max(part[-1].started - part[0].started for part in parts)
+        at_least = max(part[-1].start - part[0].start for part in parts)
         error_bar = max(duration - at_least, self.at_most - duration)
         failed = sum(map(len, parts))
         return Window(start, self.end, duration=duration, error_bar=error_bar, at_least=at_least, failed=failed)
@@ -250,14 +237,14 @@ def compute_outage(
             current.failed[-1].append(sample)
             successes = []
         elif current is None:
-            last_healthy = sample.started
+            last_healthy = sample.start
         else:
             successes.append(sample)
             if len(successes) == success_threshold:
-                periods.append(current.close(successes[0].scheduled, successes[0].started))
+                periods.append(current.close(successes[0].scheduled, successes[0].start))
                 current = None
                 successes = []
-                last_healthy = sample.started
+                last_healthy = sample.start
     end = previous + interval
     if until - previous > longest_gap(interval):
         current = current or _UnhealthyPeriod(last_healthy)
@@ -293,9 +280,7 @@ def _hole(previous: float, following: float, interval: float, gap_reasons: Seque
 def last_healthy_interval(samples: Sequence[Sample], interval: float) -> Interval | None:
     """Return the latest interval without failures or holes, or None if the last conclusive probe failed."""
     healthy: Interval | None = None
-    for sample in samples:
-        if not sample.outcome.conclusive:
-            continue
+    for sample in conclusive(samples):
         if not sample.ok:
             healthy = None
         elif healthy is None or sample.scheduled - healthy.end > longest_gap(interval):

@@ -11,7 +11,7 @@ import contextlib
 import os
 import time
 import zlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
 from pathlib import Path
 
@@ -20,8 +20,9 @@ import msgspec
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.timing.clock import since_boot_s
 from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.history.calls import Call
 
-FORMAT = "evenkeel.samples/v3"
+FORMAT = "evenkeel.samples/v4"
 
 
 class Outcome(IntEnum):
@@ -54,7 +55,8 @@ class Outcome(IntEnum):
         return self < Outcome.UNAUTHORIZED
 
 
-FAILURE_MESSAGES = {
+ERRORS = {
+    Outcome.OK: "",
     Outcome.REFUSED: "connection refused",
     Outcome.RESET: "connection reset",
     Outcome.TIMEOUT: "timed out",
@@ -66,29 +68,33 @@ FAILURE_MESSAGES = {
     Outcome.CONTENT: "response without the expected text",
     Outcome.TOO_LARGE: "response too large",
     Outcome.NOT_SERVING: "gRPC health check did not return SERVING",
+    Outcome.UNAUTHORIZED: "the cluster credentials were expired or rejected (401)",
+    Outcome.NO_PROXY: "the proxy could not be used",
+    Outcome.UNSEEN: "the prober did not run",
+    Outcome.CACHED: "responses came from a cache",
+    Outcome.SKIPPED: "no probe was sent",
+    Outcome.ABANDONED: "the prober was stopped before the responses arrived",
 }
 
 
-class Sample(msgspec.Struct, frozen=True, array_like=True):
-    """The result of one probe. Times are seconds on the monotonic clock."""
+class Sample(Call, frozen=True, array_like=True, kw_only=True):
+    """A call of the target `name` that was due at a fixed time. An inconclusive one has an `error` too."""
 
     seq: int
     scheduled: float
-    started: float
-    finished: float
     outcome: Outcome
-    status: int = 0
-    target: int = 0  # the index into `Header.targets`
+    status: int
 
-    @property
-    def ok(self) -> bool:
-        """Return whether the probe succeeded."""
-        return self.outcome is Outcome.OK
+    @classmethod
+    def of(cls, name: str, seq: int, due: float, start: float, end: float, outcome: Outcome, status: int = 0) -> Sample:
+        """Return the sample of a probe that was sent at `start` and had its outcome at `end`."""
+        error = ERRORS.get(outcome, f"status {status}")
+        return cls(name, start, round(end - start, 6), error, seq=seq, scheduled=due, outcome=outcome, status=status)
 
-    @property
-    def latency(self) -> float:
-        """Return the seconds from sending the probe until it finished."""
-        return self.finished - self.started
+
+def conclusive(samples: Iterable[Sample]) -> list[Sample]:
+    """Return the samples that show a success or a failure of their target."""
+    return [sample for sample in samples if sample.outcome.conclusive]
 
 
 class Header(msgspec.Struct, frozen=True, kw_only=True):
@@ -122,12 +128,13 @@ def by_target(samples: Sequence[Sample], targets: Sequence[Target]) -> dict[str,
     """Group the samples by target name, in order of schedule.
 
     Raises:
-        IndexError: A sample belongs to none of the targets.
+        KeyError: A sample belongs to none of the targets, or two of them have the same name.
     """
     by_name: dict[str, list[Sample]] = {target.name: [] for target in targets}
-    by_index = list(by_name.values())
+    if len(by_name) < len(targets):  # the successes of one would hide the outage of the other
+        raise KeyError("two targets have the same name")
     for sample in sorted(samples, key=lambda sample: sample.seq):
-        by_index[sample.target].append(sample)
+        by_name[sample.name].append(sample)
     return by_name
 
 
@@ -153,16 +160,17 @@ def read(path: Path) -> Recording:
         raise SamplesError(
             f"{path}: format {header.format!r}, wanted {FORMAT!r}; use the version of Evenkeel that wrote it"
         )
-    records, mark, end = rest.partition(b"{")  # only the end marker has a brace
+    marker_at = rest.rfind(b"\n", 0, -1) + 1
+    records, end = (rest[:marker_at], rest[marker_at:]) if rest.startswith(b"{", marker_at) else (rest, b"")
     suspended_s = None
     try:
-        if mark:
-            end_marker = msgspec.json.decode(mark + end, type=_EndMarker)
+        if end:
+            end_marker = msgspec.json.decode(end, type=_EndMarker)
             if end_marker.checksum != zlib.crc32(line + b"\n" + records):
                 raise ValueError("the checksum at the end of the file does not match its content")
             suspended_s = end_marker.suspended_s
         samples = by_target(_sample_decoder.decode_lines(records), header.targets)
-    except (msgspec.MsgspecError, IndexError, ValueError) as error:
+    except (msgspec.MsgspecError, KeyError, ValueError) as error:
         raise SamplesError(f"{path}: samples were changed after the prober had written them ({error})") from error
     return Recording(targets=header.targets, samples=samples, began=header.began, suspended_s=suspended_s)
 
@@ -175,15 +183,18 @@ def stream(path: Path) -> Iterator[Sample]:
         OSError: The file can't be read.
     """
     with path.open("rb") as file:
-        checksum = zlib.crc32(file.readline())
+        checksum = zlib.crc32(header := file.readline())
         try:
+            names = {target.name for target in msgspec.json.decode(header, type=Header).targets}
             for line in file:
                 if line.startswith(b"{"):
                     if msgspec.json.decode(line, type=_EndMarker).checksum == checksum:
                         return
                     break
                 checksum = zlib.crc32(line, checksum)
-                yield _sample_decoder.decode(line)
+                if (sample := _sample_decoder.decode(line)).name not in names:
+                    break
+                yield sample
         except msgspec.MsgspecError:
             pass
     raise SamplesError(f"{path}: the samples are incomplete, or were changed after the prober had written them")

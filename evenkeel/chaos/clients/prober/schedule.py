@@ -47,8 +47,7 @@ def prepare(target: Target) -> None:
 class ProbeScheduler:
     """A scheduler that sends one target's probes and records their outcomes."""
 
-    def __init__(self, number: int, target: Target, record: Callable[[Sample], None]) -> None:
-        self._number = number
+    def __init__(self, target: Target, record: Callable[[Sample], None]) -> None:
         self._target = target
         self._record = record
         self._address = transport.parse_address(target.url)
@@ -76,7 +75,7 @@ class ProbeScheduler:
                 await asyncio.sleep(due - now)
                 now = time.monotonic()
             if now - due > self._target.interval_s:
-                self._record(Sample(seq, due, now, now, Outcome.SKIPPED, target=self._number))
+                self._record(Sample.of(self._target.name, seq, due, now, now, Outcome.SKIPPED))
                 continue
             probe = asyncio.create_task(self._probe(seq, due))
             self._in_flight.add(probe)
@@ -105,7 +104,7 @@ class ProbeScheduler:
             outcome = Outcome.ABANDONED
         except Exception as error:
             outcome = transport.classify_error(error)
-        self._record(Sample(seq, due, started, time.monotonic(), outcome, status, self._number))
+        self._record(Sample.of(self._target.name, seq, due, started, time.monotonic(), outcome, status))
         if connection is not None:
             if self._target.reuse and connection.usable and self._target.tls == tls:
                 self._idle.append(connection)

@@ -11,7 +11,6 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.model import BUCKET_S, Bucket
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.latency import timeline
 from evenkeel.chaos.clients.prober.outage import (
     SUCCESS_THRESHOLD,
     Interval,
@@ -23,7 +22,8 @@ from evenkeel.chaos.clients.prober.outage import (
     merge_intervals,
     overlap,
 )
-from evenkeel.chaos.clients.prober.sample import Sample
+from evenkeel.chaos.clients.prober.sample import Sample, conclusive
+from evenkeel.chaos.history.latency import timeline
 
 IntervalT = TypeVar("IntervalT", bound=Interval)
 SLICE_SAMPLES = 100  # a slice ends after these once the target is healthy
@@ -65,7 +65,7 @@ class Series:
     def finish(self, until: float) -> None:
         """Evaluate the remaining samples. The target should have been probed until `until`."""
         self._slice += [sample for _, sample in sorted(self._early.items())]
-        latest = [sample for sample in self._slice if sample.outcome.conclusive][-SUCCESS_THRESHOLD:]
+        latest = conclusive(self._slice)[-SUCCESS_THRESHOLD:]
         self.still_failing = not all(sample.ok for sample in latest)
         self._reduce(until)
 
@@ -89,7 +89,7 @@ class Series:
             return
         end = samples[-1].scheduled
         if self.timeline_until == inf and (outage.windows or overlap(self._of_interest, self._since, end)):
-            self._add_buckets(timeline(samples, self._zero))
+            self._add_buckets(timeline(conclusive(samples), self._zero))
             if len(self._buckets) >= MAX_BUCKETS:
                 self.timeline_until = end
         self._since = end

@@ -27,7 +27,7 @@ from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import LogError
-from evenkeel.chaos.clients.prober.sample import Recording, Sample, by_target
+from evenkeel.chaos.clients.prober.sample import Recording, by_target
 from evenkeel.chaos.clients.probes import routes
 from evenkeel.chaos.clients.probes.placements import Placement
 from evenkeel.chaos.safety import run_namespace
@@ -192,7 +192,7 @@ class Client:
             "GET", path, {"tailLines": lines or missed + LOG_OVERLAP_LINES}, timeout_s=self._timeout_s
         )
         responded = time.monotonic()
-        parsed = inside.parse_log(text.decode(errors="replace"), self._key)
+        parsed = inside.parse_log(text.decode(errors="replace"), self._key, self.targets)
         with self._lock:
             self._lines |= {line.number: line for line in parsed}
             if parsed and responded - parsed[-1].written_at < self._clock_offset:
@@ -213,9 +213,7 @@ class Client:
             offset = self._clock_offset
             samples = [sample for line in self._lines.values() for sample in line.samples]
         converted = [
-            Sample(s.seq, offset + s.scheduled, offset + s.started, offset + s.finished, s.outcome, s.status, s.target)
-            for s in samples
-            if s.target < len(self.targets)  # else its line is garbled
+            msgspec.structs.replace(s, scheduled=offset + s.scheduled, start=offset + s.start) for s in samples
         ]
         return Recording(targets=self.targets, samples=by_target(converted, self.targets))
 

@@ -10,6 +10,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from math import floor, inf
 
+from msgspec.structs import replace
+
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.outage import (
     SUCCESS_THRESHOLD,
@@ -50,7 +52,7 @@ class Witness:
         if target.name not in self._blind_until:  # a new node may not have the routes of Services yet
             return False
         trouble = [*self._doubts, *self._lags] if any_succeeded else self._doubts
-        if any(each.start < sample.finished and sample.scheduled < each.end for each in trouble):
+        if any(each.start < sample.end and sample.scheduled < each.end for each in trouble):
             self._blind_until[target.name] = sample.scheduled + max(MARGIN_S, SUCCESS_THRESHOLD * target.interval_s)
             return False
         return True
@@ -97,9 +99,7 @@ class Merger:
     def _moved(self, sample: Sample, target: int, due: float) -> Sample:
         seq = self._written[target]
         self._written[target] += 1
-        times = (round(due + at - sample.scheduled, 6) for at in (sample.scheduled, sample.started, sample.finished))
-        scheduled, started, finished = times
-        return Sample(seq, scheduled, started, finished, sample.outcome, sample.status, target)
+        return replace(sample, seq=seq, scheduled=round(due, 6), start=round(due + sample.start - sample.scheduled, 6))
 
 
 def _failures(samples: dict[int, Sample]) -> int:

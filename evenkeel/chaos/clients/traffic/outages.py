@@ -8,32 +8,17 @@ request fails by the first bound and passes by the second; in between it is unkn
 from __future__ import annotations
 
 import math
-from collections import Counter, defaultdict
-from collections.abc import Callable, Sequence
-from itertools import groupby, pairwise
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from itertools import groupby
 
 import msgspec
 
-from evenkeel.base.result.model import (
-    BUCKET_S,
-    EPISODE_GAP_S,
-    Bucket,
-    Experiment,
-    Latency,
-    Quantiles,
-    Target,
-    Verdict,
-    Window,
-)
-from evenkeel.chaos.clients.prober.latency import quantile
-from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
-from evenkeel.chaos.clients.prober.partial import (
-    MAJORITY_FAILED_FRACTION,
-    MIN_FAILED_FRACTION,
-    MIN_OUTAGE_WINDOWS,
-    PartialOutage,
-)
+from evenkeel.base.result.model import EPISODE_GAP_S, Experiment, Latency, Target, Verdict, Window
+from evenkeel.chaos.clients.outages import MIN_FAILED_FRACTION, Burst, PartialOutage, longest_silence, partial_outage
+from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD, Interval, merge_intervals
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.latency import latency_quantiles, timeline
 
 KIND = "traffic"
 MIN_REQUESTS = 3  # of one name during the fault
@@ -62,13 +47,7 @@ def split(requests: Sequence[Call], start: float, timeout_s: float) -> tuple[lis
 
 def failing_s(requests: Sequence[Call]) -> float:
     """Return the seconds of the longest outage that the requests prove, total or partial."""
-    return max([_partial_outage(requests, MIN_OUTAGE_WINDOWS).seconds, *map(_span_s, _failure_runs(requests))])
-
-
-def longest_silence_s(requests: Sequence[Call], start: float, end: float) -> float:
-    """Return the most seconds without a success, from `start` until `end` or the last success after it."""
-    successes = sorted(request.end for request in requests if not request.error)
-    return max(later - earlier for earlier, later in pairwise([start, *successes, end]))
+    return max([partial_outage(_bursts(requests)).seconds, *map(_span_s, _failure_runs(requests))])
 
 
 def is_failing(requests: Sequence[Call], at: float, within_s: float) -> bool:
@@ -99,8 +78,8 @@ def measure(
     baseline, affected = split(requests, period.start, timeout_s)
     runs = _failure_runs(affected)
     longest_s = max(map(_span_s, runs), default=0.0)
-    silence_s = longest_silence_s(affected, period.start, until)
-    partial = _partial_outage(affected, MIN_OUTAGE_WINDOWS)
+    silence_s = longest_silence(affected, period.start, until).length
+    partial = partial_outage(_bursts(affected))
     if partial.seconds <= longest_s:
         partial = PartialOutage()
     ends = (until,) if period.rollback is None else (period.rollback, until)
@@ -146,9 +125,11 @@ def measure(
             for run in runs
         ],
         latency=Latency(
-            before=_quantiles(baseline), during=_quantiles(during), after=_quantiles(affected[len(during) :])
+            before=latency_quantiles(baseline),
+            during=latency_quantiles(during),
+            after=latency_quantiles(affected[len(during) :]),
         ),
-        timeline=_timeline(requests, period.start if period.injected is None else period.injected),
+        timeline=timeline(requests, period.start if period.injected is None else period.injected),
     )
 
 
@@ -162,7 +143,7 @@ def _doubt(affected: Sequence[Call], sent_during: int, silence_s: float, limit_s
         return (
             f"none succeeded for {silence_s:.1f} s, which may hide an outage over {limit_s:g} s: {MORE_REQUESTS_HINT}"
         )
-    if (sparse := _partial_outage(affected, min_failures=3)).seconds > limit_s:
+    if (sparse := partial_outage(_bursts(affected), min_bursts=3)).seconds > limit_s:
         return f"{sparse.share:.0%} failed for {sparse.seconds:.1f} s, but too few were sent: {MORE_REQUESTS_HINT}"
     return ""
 
@@ -177,52 +158,17 @@ def _span_s(run: Sequence[Call]) -> float:
 
 def _total_s(runs: Sequence[Sequence[Call]]) -> float:
     """Return the seconds that the runs cover. They overlap where requests hang."""
-    total_s = 0.0
-    covered_until = -math.inf
-    for run in runs:
-        end = run[0].start + _span_s(run)
-        total_s += max(0.0, end - max(run[0].start, covered_until))
-        covered_until = max(covered_until, end)
-    return total_s
+    merged = merge_intervals(Interval(run[0].start, run[0].start + _span_s(run)) for run in runs)
+    return math.fsum(interval.length for interval in merged)
 
 
-def _partial_outage(requests: Sequence[Call], min_failures: int) -> PartialOutage:
-    """Return the longest time in which requests kept failing between successes, like `chaos.prober.partial`.
-
-    The requests have no fixed rate, so failures belong together if they are close in time or in the order of requests.
-    Each run of failures counts once towards `min_failures`.
-    """
-    failures = [(index, request) for index, request in enumerate(requests) if request.error]
-    longest = PartialOutage()
-    first = run_count = 0
-    for number, (index, request) in enumerate(failures):
-        previous_index, previous = failures[max(0, number - 1)]
-        if request.start - previous.start > EPISODE_GAP_S and index - previous_index > 1 / MIN_FAILED_FRACTION:
-            first, run_count = number, 0
-        run_count += index - previous_index != 1
-        first_index, first_request = failures[first]
-        candidate = PartialOutage(first_request.start, request.start, (number - first + 1) / (index - first_index + 1))
-        required_share = MIN_FAILED_FRACTION if run_count >= min_failures else MAJORITY_FAILED_FRACTION
-        if candidate.share >= required_share and candidate.seconds > longest.seconds:
-            longest = candidate
-    return longest
-
-
-def _quantiles(requests: Sequence[Call]) -> Quantiles:
-    ordered = sorted(request.duration_s for request in requests if not request.error)
-    if not ordered:
-        return Quantiles()
-    return Quantiles(p50_s=quantile(ordered, 0.5), p99_s=quantile(ordered, 0.99), max_s=ordered[-1])
-
-
-def _timeline(requests: Sequence[Call], zero: float) -> list[Bucket]:
-    buckets: dict[int, list[Call]] = defaultdict(list)
-    for request in requests:
-        buckets[math.floor((request.start - zero) / BUCKET_S)].append(request)
-    timeline = []
-    for number, sent in sorted(buckets.items()):
-        latencies = [request.duration_s for request in sent if not request.error]
-        timeline.append(
-            Bucket(number * BUCKET_S, len(latencies), len(sent) - len(latencies), max(latencies, default=None))
-        )
-    return timeline
+def _bursts(requests: Sequence[Call]) -> Iterator[Burst]:
+    """Yield the runs of failures. Without a fixed rate, they belong together if they are close in time or in order."""
+    previous = 0
+    for ok, group in groupby(range(len(requests)), key=lambda index: requests[index].ok):
+        if not ok:
+            run = list(group)
+            start, end = requests[run[0]].start, requests[run[-1]].start
+            is_close = start - requests[previous].start <= EPISODE_GAP_S or run[0] - previous <= 1 / MIN_FAILED_FRACTION
+            yield Burst(start, end, len(run), Interval(run[0], run[-1] + 1), is_relapse=is_close)
+            previous = run[-1]

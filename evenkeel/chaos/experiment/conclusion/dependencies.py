@@ -12,7 +12,7 @@ from evenkeel.base.result.matrix import Strength
 from evenkeel.chaos.checks import caller_behavior
 from evenkeel.chaos.checks.caller_behavior import Periods, Series
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT
-from evenkeel.chaos.clients.prober.sample import Recording, SamplesError
+from evenkeel.chaos.clients.prober.sample import Recording, SamplesError, conclusive
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -95,7 +95,7 @@ def _fails_last(target: Target) -> bool:
 
 def _series(recordings: Sequence[Recording], edge: ResolvedEdge) -> list[Series]:
     return [
-        Series(target, [sample for sample in recording.samples[target.name] if sample.outcome.conclusive])
+        Series(target, conclusive(recording.samples[target.name]))
         for recording in recordings
         for target in recording.targets
         if target.application == str(edge.caller) and target.kind in ("app", LONG_TIMEOUT)

@@ -8,9 +8,9 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from evenkeel.chaos.clients import access
+from evenkeel.chaos.clients.outages import PartialOutage, longest_partial_outage
 from evenkeel.chaos.clients.prober import config
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, REFERENCE
-from evenkeel.chaos.clients.prober.latency import latency_quantiles, timeline
 from evenkeel.chaos.clients.prober.outage import (
     NO_ACCESS_REASONS,
     RESOLUTION_S,
@@ -21,10 +21,10 @@ from evenkeel.chaos.clients.prober.outage import (
     find_stalls,
     possible_outages,
 )
-from evenkeel.chaos.clients.prober.partial import PartialOutage, longest_partial_outage
-from evenkeel.chaos.clients.prober.sample import Recording, Sample
+from evenkeel.chaos.clients.prober.sample import Recording, Sample, conclusive
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.history.latency import latency_quantiles, timeline
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, ProbeGap, Target, Verdict, Window
 from evenkeel.model.impact.outage_limit import OutageLimit
@@ -115,7 +115,7 @@ def _target(
             after=latency_quantiles(s for s in samples if s.scheduled >= run.times.rollback_finished),
         ),
         samples=file.name if run.settings.run_directory else None,
-        timeline=timeline(samples, run.times.injected),
+        timeline=timeline(conclusive(samples), run.times.injected),
     )
 
 
@@ -191,7 +191,7 @@ def _cut_short(run: ExperimentRun, target: config.Target, samples: Sequence[Samp
         return False
     if run.times.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_OUTAGE_TOLERANCE_S:
         return True
-    latest = [sample for sample in samples if sample.outcome.conclusive][-SUCCESS_THRESHOLD:]
+    latest = conclusive(samples)[-SUCCESS_THRESHOLD:]
     if not any(sample.ok for sample in latest):
         return True
     if run.injection.journal_entry is None:

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Sequence
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.prober.outage import INCONCLUSIVE_REASONS, Interval, last_healthy_interval
-from evenkeel.chaos.clients.prober.sample import FAILURE_MESSAGES, Recording, Sample
+from evenkeel.chaos.clients.prober.outage import Interval, last_healthy_interval
+from evenkeel.chaos.clients.prober.sample import Recording, Sample, conclusive
 from evenkeel.chaos.clients.probes import network_policy
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
@@ -100,12 +100,7 @@ def _failing(recording: Recording) -> list[str]:
 
 def _describe_failures(samples: Sequence[Sample]) -> str:
     """Describe how many probes failed and the most frequent reason, or else why probes can't be evaluated."""
-    failed = Counter(
-        FAILURE_MESSAGES.get(sample.outcome, f"status {sample.status}")
-        for sample in samples
-        if sample.outcome.conclusive and not sample.ok
-    )
-    if failed:
+    if failed := Counter(sample.error for sample in conclusive(samples) if sample.error):
         return f"{failed.total()} of {len(samples)} failed, most of them: {failed.most_common(1)[0][0]}"
-    unevaluable = Counter(INCONCLUSIVE_REASONS[sample.outcome] for sample in samples if not sample.outcome.conclusive)
+    unevaluable = Counter(sample.error for sample in samples if not sample.outcome.conclusive)
     return f"{unevaluable.total()} of {len(samples)}: {unevaluable.most_common(1)[0][0]}" if unevaluable else ""

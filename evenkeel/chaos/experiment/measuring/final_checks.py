@@ -2,23 +2,28 @@
 
 from __future__ import annotations
 
-from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader
-from evenkeel.chaos.clients.data import evaluation, readback
+from collections.abc import Sequence
+
+from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, data_writes, single_leader
+from evenkeel.chaos.clients.data import history, readback
 from evenkeel.chaos.clients.data.history import HistoryError
 from evenkeel.chaos.clients.data.system import DataError, display_url
 from evenkeel.chaos.clients.data.writer import Writer
 from evenkeel.chaos.clients.prober.outage import Interval
-from evenkeel.chaos.clients.prober.sample import SamplesError
+from evenkeel.chaos.clients.prober.sample import Sample, SamplesError
+from evenkeel.chaos.clients.probes import api_writes
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import clients
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader, by_type, check_after_rollback
 from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.observer import LEASES, STATIC_PODS
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import UNKNOWN, Check, checked
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.rest import Rest, RestError
 
 DATA_CHECK_NAME = "data"  # the name of the check on the --data system
 
@@ -31,7 +36,7 @@ def run_final_checks(run: ExperimentRun, measurement: Measurement) -> None:
         measurement.traffic.stop()
     _check_observations(run, measurement)
     if measurement.writer is not None:
-        run.checks.append(_check_data(measurement.writer, run.times.injected, run.times.rollback_finished))
+        run.checks.append(_check_data(measurement.writer, run.times))
     measurement.probed_until = run.clock.now()
     measurement.active_prober.stop()
     measurement.read_cpu_usage(run)  # only now, because entering the nodes can disturb the probes
@@ -55,17 +60,9 @@ def run_final_checks(run: ExperimentRun, measurement: Measurement) -> None:
         message = f"only namespace {namespace} was observed: not nodes, the control plane or API writes"
         run.checks.append(Check(name="cluster", verdict=UNKNOWN, message=message, affects_verdict=False))
     else:
+        restores = run.fault.disruption.loses_writes
         run.checks.append(
-            acknowledged_writes.check(
-                run.context.rest,
-                run.id,
-                samples["api-write"],
-                injected=run.times.injected,
-                healed=run.times.rollback_finished,
-                forgotten=Interval(run.times.injected, run.times.injection_finished)
-                if run.fault.disruption.loses_writes
-                else None,
-            )
+            check_api_writes(run.context.rest, run.id, samples["api-write"], run.times, restores=restores)
         )
     try:
         run.checks += check_after_rollback(run.fault.checks, run.context, run.victim, record)
@@ -73,25 +70,31 @@ def run_final_checks(run: ExperimentRun, measurement: Measurement) -> None:
         run.checks.append(checked("afterwards", None, f"could not be checked: {error}"))
 
 
-def _check_data(writer: Writer, injected: float, healed: float) -> Check:
+def check_api_writes(rest: Rest, run: str, samples: Sequence[Sample], times: FaultTimes, *, restores: bool) -> Check:
+    """Read back the writes to the Kubernetes API, and check them. A fault that `restores` etcd may lose some."""
+    try:
+        written = api_writes.read_back(rest, run, samples)
+    except (RestError, KeyError, ValueError) as error:
+        return checked(acknowledged_writes.CHECK_NAME, None, f"the writes could not be read back: {error}")
+    forgotten = Interval(times.injected, times.injection_finished) if restores else None
+    return acknowledged_writes.evaluate(
+        samples, written, injected=times.injected, healed=times.rollback_finished, forgotten=forgotten
+    )
+
+
+def _check_data(writer: Writer, times: FaultTimes) -> Check:
     """Read back the history of the `--data` system, and check that it kept every acknowledged write."""
     location = display_url(writer.url)
     try:
         writer.stop()
         readback.read_back(writer.path, writer.url)
-        account = evaluation.evaluate(writer.path)
+        summary = data_writes.evaluate(history.load(writer.path), times.injected, times.rollback_finished)
     except (DataError, HistoryError, OSError) as error:
         return Check(
             name=DATA_CHECK_NAME, subject=location, verdict=UNKNOWN, message=f"{location} was not checked: {error}"
         )
-    summary = "; ".join(evaluation.explain(account, evaluation.coverage_gaps(account, injected, healed)))
-    verdict = evaluation.verdict(account, injected, healed)
-    return Check(
-        name=DATA_CHECK_NAME,
-        subject=location,
-        verdict=verdict,
-        message=f"{location}: {summary}; history {writer.path.name}",
-    )
+    message = f"{location}: {'; '.join(data_writes.explain(summary))}; history {writer.path.name}"
+    return Check(name=DATA_CHECK_NAME, subject=location, verdict=data_writes.verdict(summary), message=message)
 
 
 def _check_observations(run: ExperimentRun, measurement: Measurement) -> None:

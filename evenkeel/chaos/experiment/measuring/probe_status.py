@@ -11,7 +11,7 @@ from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
-from evenkeel.chaos.clients.prober.sample import Recording, Sample, SamplesError
+from evenkeel.chaos.clients.prober.sample import Recording, Sample, SamplesError, conclusive
 from evenkeel.chaos.experiment.measuring import clients
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.recovery import Clients
@@ -91,7 +91,7 @@ class ProbeStatus(Clients):
     def _targets_respond(self, inside: Sequence[Recording], without: Collection[str] = ()) -> bool:
         """Return whether all targets have recovered, except those of the kinds in `without`. True if none is probed."""
         return all(
-            _steady([sample for sample in recording.samples[target.name] if sample.outcome.conclusive])
+            _steady(conclusive(recording.samples[target.name]))
             for recording in (*self._recordings(), *inside)
             for target in recording.targets
             if target.kind not in without

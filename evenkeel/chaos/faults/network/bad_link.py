@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
-from evenkeel.chaos.clients.prober.latency import latency_quantiles
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
@@ -17,6 +16,7 @@ from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.latency import latency_quantiles
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Capability, Cluster, Netem

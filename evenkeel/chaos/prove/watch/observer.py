@@ -14,7 +14,6 @@ from evenkeel.chaos import result
 from evenkeel.chaos.clients.prober import sample
 from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.outage import (
-    INCONCLUSIVE_REASONS,
     RESOLUTION_S,
     SUCCESS_THRESHOLD,
     Interval,
@@ -241,9 +240,10 @@ def _read(source: Prober | ProbePods | None, series: Sequence[Series], name: str
         return
     if source.ended_early:
         yield f"{name} ended early: {source.ended_early}"
+    by_name = {each.target.name: each for each in series}
     try:
         for each in sample.stream(source.path):
-            series[each.target].add(each)
+            by_name[each.name].add(each)
     except (sample.SamplesError, OSError) as error:
         yield str(error)
 
@@ -253,7 +253,6 @@ def _failing(recording: sample.Recording) -> Iterator[str]:
     for name, samples in recording.samples.items():
         latest = [each for each in samples if each.outcome is not sample.Outcome.SKIPPED][-SUCCESS_THRESHOLD:]
         if failed := next((each for each in latest if not each.ok), None):
-            reason = INCONCLUSIVE_REASONS.get(failed.outcome, f"status {failed.status}")
-            yield f"{name}: {sample.FAILURE_MESSAGES.get(failed.outcome, reason)}"
+            yield f"{name}: {failed.error}"
         elif len(latest) < SUCCESS_THRESHOLD:
             yield f"{name}: no response yet"

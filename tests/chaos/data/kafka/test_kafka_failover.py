@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.clients.data import evaluation
+from evenkeel.chaos.checks import data_writes
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
 from tests.chaos.data.checking import check, wait_for_writes
@@ -33,7 +33,7 @@ def test_unreplicated_messages_are_reported_lost_with_acks_1(brokers: Brokers, t
         wait_for_writes(history, 20)
 
     summary, _ = check(f"{brokers.url}?acks=1", tmp_path, disrupt)
-    assert evaluation.verdict(summary) is Verdict.FAIL
+    assert data_writes.verdict(summary) is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert summary.anomaly_counts[LOST] >= 20
 
@@ -46,5 +46,5 @@ def test_no_message_is_lost_with_acks_all(brokers: Brokers, tmp_path: Path) -> N
         wait_for_writes(history, 20)
 
     summary, _ = check(brokers.url, tmp_path, disrupt)
-    assert evaluation.verdict(summary) is Verdict.PASS, evaluation.explain(summary)
+    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
     assert summary.in_doubt, "no message was on its way when the broker died: nothing was tested"

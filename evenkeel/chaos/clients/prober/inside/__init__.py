@@ -138,8 +138,8 @@ class LogLine(msgspec.Struct, frozen=True):
     samples: list[Sample]
 
 
-def parse_log(text: str, key: str) -> list[LogLine]:
-    """Parse the complete lines of a log, or of its tail.
+def parse_log(text: str, key: str, targets: Sequence[Target]) -> list[LogLine]:
+    """Parse the complete lines of the log of a prober of `targets`, or of its tail.
 
     Truncated and garbled lines are skipped, so their probes count as not sent.
 
@@ -159,14 +159,15 @@ def parse_log(text: str, key: str) -> list[LogLine]:
         elif first_field.isdigit():
             written, *probes = rest.split(" ")
             try:
-                lines.append(LogLine(int(first_field), int(written) / 1e6, [_parse_sample(probe) for probe in probes]))
-            except ValueError:
+                samples = [_parse_sample(probe, targets) for probe in probes]
+                lines.append(LogLine(int(first_field), int(written) / 1e6, samples))
+            except (ValueError, IndexError):
                 continue
         elif not lines and line:
             raise LogError(f"the in-cluster prober did not start: {line[:200]}")
     return lines
 
 
-def _parse_sample(probe: str) -> Sample:
+def _parse_sample(probe: str, targets: Sequence[Target]) -> Sample:
     target, seq, outcome, status, due, sent, ended = map(int, probe.split(","))
-    return Sample(seq, due / 1e6, sent / 1e6, ended / 1e6, Outcome(outcome), status, target)
+    return Sample.of(targets[target].name, seq, due / 1e6, sent / 1e6, ended / 1e6, Outcome(outcome), status)

@@ -1,0 +1,76 @@
+"""Reads back the ConfigMaps that the probe `api-write` has created."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+
+import msgspec
+
+from evenkeel.chaos.clients.prober.sample import Sample
+from evenkeel.chaos.safety import lease
+from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, NAMESPACE, RUN_LABEL
+from evenkeel.kube.objects.base import ObjectList
+from evenkeel.kube.rest import Rest, RestError
+
+PAGE_SIZE = 500
+MAX_PAGES = 200  # a hundred thousand writes: nearly three hours of them
+READ_TIMEOUT_S = 60.0
+
+
+class StoredWrite(msgspec.Struct, frozen=True):
+    """A write that exists in the cluster: its key (the probe's sequence number) and its resourceVersion."""
+
+    key: int
+    version: int
+
+
+class _Metadata(msgspec.Struct, rename="camel"):
+    resource_version: str = "0"
+    labels: dict[str, str] = {}
+
+
+class _ConfigMap(msgspec.Struct):
+    metadata: _Metadata
+    data: dict[str, str] = {}
+
+
+def _read(rest: Rest, run: str) -> list[StoredWrite]:
+    """Return all writes of a run, from a quorum read.
+
+    Raises:
+        RestError: A request failed, or the list did not end within `READ_TIMEOUT_S` or `MAX_PAGES`.
+    """
+    written: list[StoredWrite] = []
+    query: dict[str, str | int] = {"labelSelector": f"{RUN_LABEL}={run}", "limit": PAGE_SIZE}
+    deadline = time.monotonic() + READ_TIMEOUT_S
+    for _ in range(MAX_PAGES):
+        page = rest.get(CONFIG_MAPS_PATH, ObjectList[_ConfigMap], query, timeout_s=15.0)
+        written += [
+            StoredWrite(int(config_map.data["key"]), int(config_map.metadata.resource_version))
+            for config_map in page.items
+            if config_map.metadata.labels.get(RUN_LABEL) == run  # do not trust the selector
+        ]
+        if not page.metadata.continue_:
+            return list(dict.fromkeys(written))  # a repeated page is not a duplicate write
+        if time.monotonic() > deadline:
+            raise RestError(f"GET {CONFIG_MAPS_PATH}: the list did not end within {READ_TIMEOUT_S:.0f} s")
+        query["continue"] = page.metadata.continue_
+    raise RestError(f"GET {CONFIG_MAPS_PATH}: the list did not end after {MAX_PAGES} pages of {PAGE_SIZE}")
+
+
+def read_back(rest: Rest, run: str, samples: Sequence[Sample]) -> list[StoredWrite]:
+    """Return the stored writes of a run whose probe has recorded `samples`.
+
+    Raises:
+        RestError: They can't be read, or the run's Lease has disappeared together with all of them.
+        KeyError, ValueError: One of the ConfigMaps is not such a write.
+    """
+    written = _read(rest, run)
+    acknowledged = {s.seq for s in samples if s.ok}
+    if acknowledged - {write.key for write in written}:  # the list may have been incomplete
+        written = list(dict.fromkeys([*written, *_read(rest, run)]))
+    if acknowledged and not written and not lease.is_held_by(rest, run):
+        message = "all acknowledged writes and this run's Lease are gone: somebody deleted namespace"
+        raise RestError(f"{message} {NAMESPACE}, or a different cluster now responds")
+    return written
