@@ -1,4 +1,4 @@
-"""Measure the memory of `evenkeel prove --watch` during a long observation, and fail if it exceeds its bounds.
+"""Measure the memory of `evenkeel prove --during` during a long observation, and fail if it exceeds its bounds.
 
     .venv/bin/python benchmarks/observation.py [--minutes 60]
 
@@ -30,7 +30,7 @@ from evenkeel.audit.rehearsal import binaries, kubelets
 from evenkeel.audit.rehearsal.api import LOOPBACK, ApiError, path
 from evenkeel.audit.rehearsal.control_plane import ControlPlane
 from evenkeel.base.result import model
-from evenkeel.chaos.prove.watch.results import SAMPLES_FILE
+from evenkeel.chaos.experiment.conclusion.disruptions import SAMPLES_FILE
 from evenkeel.kube.objects.pod import Pod
 
 NAMESPACE = "shop"
@@ -107,7 +107,7 @@ def observe(plane: ControlPlane, directory: Path, seconds: float) -> tuple[list[
     options = [f"--kubeconfig={plane.kubeconfig}", f"--policy={directory}/policy.yaml", f"--run-dir={directory}"]
     log = directory / "output"
     with log.open("w") as output:
-        command = [sys.executable, "-m", "evenkeel", "prove", *options, f"--watch={seconds:.0f}s"]
+        command = [sys.executable, "-m", "evenkeel", "prove", *options, f"--during=sleep {seconds:.0f}"]
         process = subprocess.Popen(command, stdout=output, stderr=output)
     try:
         while "Observing" not in log.read_text():
@@ -140,7 +140,7 @@ def observe(plane: ControlPlane, directory: Path, seconds: float) -> tuple[list[
         process.kill()
     usage = ended[2]
     cpu_s = usage.ru_utime + usage.ru_stime
-    print(f"The report took {time.monotonic() - began - seconds:.0f} s, and the whole run {cpu_s:.0f} s of CPU")
+    print(f"Ending it took {time.monotonic() - began - seconds:.0f} s, and the whole run {cpu_s:.0f} s of CPU")
     return lines, max(peak, usage.ru_maxrss / 1024)
 
 

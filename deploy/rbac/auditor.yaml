@@ -205,7 +205,7 @@ rules:
   - apiGroups: ["velero.io"]
     resources: [schedules]
     verbs: [get, list]
-  - apiGroups: [""]  # for `evenkeel prove --during` and `--watch`
+  - apiGroups: [""]  # for `evenkeel prove --during`
     resources: [nodes, pods]
     verbs: [watch]
 ---

@@ -1,8 +1,7 @@
-"""`evenkeel prove --watch` and `evenkeel report writes`: whether a data store keeps its acknowledged writes."""
+"""`evenkeel report writes`: whether a data store keeps its acknowledged writes."""
 
 from __future__ import annotations
 
-import time
 from pathlib import Path
 from typing import Annotated
 
@@ -12,30 +11,7 @@ import typer
 from evenkeel.base.wording import printable
 from evenkeel.cli import options
 from evenkeel.cli.disruption import exit_for_verdicts
-from evenkeel.cli.output import exit_on_error, print_result, print_stderr
-
-
-def watch_writes(data: str, seconds: float, rate: float, directory: Path, output: str) -> None:
-    """Write to the URL `data` for a while, read everything back, remove what was written, and evaluate the history."""
-    from evenkeel.chaos.clients.data import readback
-    from evenkeel.chaos.clients.data.history import HistoryError
-    from evenkeel.chaos.clients.data.system import DataError, display_url
-    from evenkeel.chaos.clients.data.writer import Writer
-
-    writer = Writer(data, directory, rate)
-    try:
-        with exit_on_error(DataError, HistoryError, OSError):
-            writer.start()
-            print_stderr(f"writing to {display_url(data)} for {seconds:g} s; Ctrl-C ends it sooner")
-            try:
-                time.sleep(seconds)
-            except KeyboardInterrupt:
-                print_stderr("reading everything back")
-            writer.stop()
-            readback.read_back(writer.path, data)
-    finally:
-        writer.abandon()
-    evaluate(writer.path, output)
+from evenkeel.cli.output import exit_on_error, print_result
 
 
 def evaluate(

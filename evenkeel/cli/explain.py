@@ -86,7 +86,8 @@ def _load_tests() -> Iterator[Entry]:
             ("for", ", ".join(test.controls)),
             ("takes", f"about {test.estimated_duration_s} s"),
             *(("variant", f"{variant}: {description}") for variant, description in test.variants.items()),
-            ("run", f"evenkeel prove --load {test.name} --context NAME --allow-disruption"),
+            ("run", f"evenkeel run --complete --controls {test.controls[0]} --context NAME --allow-disruption"),
+            ("test", f'chaos.load_test("{test.name}")'),
         ]
         data = {
             "name": test.name,

@@ -1,11 +1,9 @@
-"""`evenkeel prove --fault` and `--soak`: faults that the user or chance chooses, instead of a plan."""
+"""`evenkeel prove --fault`: faults that the user chooses, instead of a plan."""
 
 from __future__ import annotations
 
-import secrets
 import sys
-import time
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import msgspec
 import typer
@@ -20,13 +18,9 @@ from evenkeel.cli.disruption import (
     exit_for_verdicts,
     experiment_session,
     record_dependencies,
-    to_seconds,
     with_settings,
 )
-from evenkeel.cli.output import exit_with_error, print_json, print_result, print_stderr, wrap_to_terminal
-
-if TYPE_CHECKING:
-    from evenkeel.chaos.result import Result
+from evenkeel.cli.output import exit_with_error, print_json, print_stderr, wrap_to_terminal
 
 
 @with_settings(EXPERIMENT_OPTIONS | options.APP | EDGE_OPTIONS)
@@ -88,55 +82,6 @@ def run_faults(
                     break
     if output == "json":
         print_json(results)
-    exit_for_verdicts({r.verdict for r in results}, interrupted=interrupted)
-
-
-@with_settings(EXPERIMENT_OPTIONS | options.APP)
-def run_soak(
-    soak: Annotated[
-        str,
-        typer.Option(metavar="DURATION", help="Inject faults in random order, and start none after this time: 30m."),
-    ] = "",
-    seed: Annotated[
-        int, typer.Option(metavar="N", help="Repeat the order of an earlier soak; default: random.", show_default=False)
-    ] = -1,
-    output: options.Output = "text",
-    *,
-    settings: Settings,
-) -> None:
-    """Run experiments in random order, checking the cluster after each."""
-    from evenkeel.chaos.experiment import runner
-    from evenkeel.chaos.prove import soak as soaking
-    from evenkeel.chaos.safety import interrupt
-    from evenkeel.cli.chaos_text import result_text
-
-    seconds = to_seconds(soak, "--soak")
-    if not settings.allow_disruption:
-        exit_with_error(runner.DISRUPTION_NOT_ALLOWED)
-    seed = secrets.randbelow(2**31) if seed < 0 else seed
-    with experiment_session(settings, allowed=True):
-        cluster = settings.open_cluster()
-        candidates = soaking.candidates(cluster.capabilities)
-        if cluster.confined_to:
-            candidates = [
-                pick for pick in candidates if runner.find_experiment(pick.experiment)[1].requirements.namespaced
-            ]
-        audits = runner.audits_for(settings)
-        deadline = time.monotonic() + seconds
-
-        def run_pick(pick: soaking.Candidate) -> Result:
-            result = runner.run(pick.experiment, settings, pick.target, audits)
-            if output == "text":
-                typer.echo(_wrap_if_terminal(result_text(result)))
-            return result
-
-        with interrupt.track_signals() as was_interrupted:
-            results, end_reason = soaking.soak(
-                candidates, seed, run_pick, lambda: soaking.stop_reason(was_interrupted(), time.monotonic() > deadline)
-            )
-            interrupted = was_interrupted()
-    summary = soaking.summary(seed, candidates, results, end_reason)
-    print_result({"soak": summary, "experiments": results}, soaking.format_summary(summary), json=output == "json")
     exit_for_verdicts({r.verdict for r in results}, interrupted=interrupted)
 
 

@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from evenkeel.cli import faults, load, options, watch
+from evenkeel.cli import during, faults, options
 from evenkeel.cli.disruption import (
     EDGE_OPTIONS,
     EXPERIMENT_OPTIONS,
@@ -37,12 +37,7 @@ NAMESPACE_OPTION: options.OptionGroup = {
 
 
 @app.command()
-@with_modes(
-    Mode(faults.run_faults, {"faults"}),
-    Mode(faults.run_soak, {"soak"}),
-    Mode(load.run_load_tests, {"load"}),
-    Mode(watch.observe, {"watch", "during"}),
-)
+@with_modes(Mode(faults.run_faults, {"faults"}), Mode(during.observe, {"during"}))
 @with_settings(EXPERIMENT_OPTIONS | NAMESPACE_OPTION | {"dependencies_file": EDGE_OPTIONS["dependencies_file"]})
 def prove(
     service: Annotated[
@@ -61,13 +56,13 @@ def prove(
     *,
     settings: Settings,
 ) -> None:
-    """Test a service or a namespace with real faults or load, and roll every change back.
+    """Test a service or a namespace with real faults, and roll every change back.
 
     Plans the fewest faults that test the failure matrix's estimates, measures their impact, and writes a report.
 
-    With --fault, --soak or --load, it runs the tests that you choose on --app instead.
+    With --fault, it injects the faults that you choose into --app instead.
 
-    With --watch or --during, it injects nothing, and measures a disruption of your own, such as a node upgrade.
+    With --during, it injects nothing, and measures a disruption of your own, such as a node upgrade.
 
     Exit codes: 1 a weakness was found, a test failed or an estimate was refuted, 2 interrupted, 4 invalid input.
 

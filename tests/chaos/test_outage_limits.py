@@ -15,8 +15,8 @@ from evenkeel.chaos.clients.prober.config import REFERENCE, Target
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.conclusion.disruptions import observed_limit
 from evenkeel.chaos.faults.catalogue import all_faults
-from evenkeel.chaos.prove.watch.results import observed_limit
 from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.impact.matrix import estimate_matrix

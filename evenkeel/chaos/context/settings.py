@@ -53,9 +53,6 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     edges: Sequence[str | NamedEdge] = ()  # EVENKEEL_EDGES: CALLER=DEPENDENCY, for the faults on dependencies
     dependencies_file: str = ""  # EVENKEEL_DEPENDENCIES_FILE: empty: evenkeel-dependencies.yaml, where it is found
     leader: str = ""  # EVENKEEL_LEADER: the label selector of a database's leader, for the target `labelled`
-    load_peak: float = 100.0  # requests a second at a service of the user's
-    load_base: float = 20.0  # before and after the peak
-    load_path: str = "/"  # the path that load tests request
     app_url: str = ""  # EVENKEEL_APP_URL: the application's external URL; empty: the provider's
     app_header: list[str] = []  # EVENKEEL_APP_HEADER: for app_url, "Name: value" or "@FILE"
     app_ca: str = ""  # EVENKEEL_APP_CA: file with the CA of app_url; empty: the machine's trust store

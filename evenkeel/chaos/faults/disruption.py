@@ -41,8 +41,6 @@ class Disruption:
     """The kinds of probe that must fail while the fault is in place. Their outage is reported and has no limit."""
     loses_writes: bool = False
     """Whether API writes that are acknowledged during the injection may be lost, as in a restore from a backup."""
-    soak_safe: bool = False
-    """Whether a soak test may pick the fault at random, because it leaves etcd a quorum and one replica serving."""
 
     def refusals(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         """Return the reasons of all safeguards why `victim` must not be hit now.

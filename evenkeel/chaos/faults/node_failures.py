@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
 import time
 from collections import Counter
 from collections.abc import Callable, Sequence
@@ -120,7 +119,6 @@ def node_footprints(context: ExperimentContext, victim: Victim) -> list[Footprin
 
 
 NODE_DISRUPTION = Disruption(safeguards=(require_spare_nodes,), footprints=node_footprints)
-SOAK_SAFE_NODE_DISRUPTION = dataclasses.replace(NODE_DISRUPTION, soak_safe=True)
 
 
 def boot_ids(context: ExperimentContext, victim: Victim) -> Evidence:

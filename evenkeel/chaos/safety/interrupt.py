@@ -58,24 +58,33 @@ def graceful_shutdown() -> Iterator[Sequence[str]]:
     the signal.
     """
     received: list[str] = []
-    if threading.current_thread() is not threading.main_thread():
-        yield received  # only the main thread gets signals
-        return
-    handled = (signal.SIGINT, signal.SIGTERM)
-    previous = {number: signal.getsignal(number) for number in handled}
 
     def handle(number: int, frame: FrameType | None) -> None:
-        for signum in handled:
-            if previous[signum] is not signal.SIG_IGN:
-                signal.signal(signum, lambda *_: None)
-        received.append(signal.Signals(number).name)
-        raise Interrupted(received[0])
+        if not received:
+            received.append(signal.Signals(number).name)
+            raise Interrupted(received[0])
 
-    for signum in handled:
-        if previous[signum] is not signal.SIG_IGN:
-            signal.signal(signum, handle)
-    try:
+    with _handling(handle):
         yield received
+
+
+@contextmanager
+def collected_signals() -> Iterator[Sequence[int]]:
+    """Yield a list that receives each SIGINT and SIGTERM, which then interrupt nothing."""
+    received: list[int] = []
+    with _handling(lambda number, _: received.append(number)):
+        yield received
+
+
+@contextmanager
+def _handling(handle: Callable[[int, FrameType | None], None]) -> Iterator[None]:
+    gets_signals = threading.current_thread() is threading.main_thread()
+    previous = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM) if gets_signals}
+    try:
+        for number, handler in previous.items():
+            if handler is not signal.SIG_IGN:
+                signal.signal(number, handle)
+        yield
     finally:
-        for signum, handler in previous.items():
-            signal.signal(signum, handler if handler is not None else signal.SIG_DFL)
+        for number, handler in previous.items():
+            signal.signal(number, handler if handler is not None else signal.SIG_DFL)

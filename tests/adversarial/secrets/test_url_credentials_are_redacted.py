@@ -47,7 +47,7 @@ def test_credentials_in_the_load_test_url_are_in_no_file(
     simulated.objects[f"{HPA_PATH}/growing"] = hpa("web")
     service.mode = "bad"  # error messages contain the requested URL
     host = existing_service_settings.app_url.replace("://", f"://someone:{PASSWORD}@")
-    with_credentials = msgspec.structs.replace(existing_service_settings, app_url=host, load_path=f"/?token={TOKEN}")
+    with_credentials = msgspec.structs.replace(existing_service_settings, app_url=f"{host}/?token={TOKEN}")
     result = runner.run("ELA-01", with_credentials, "own")
     (tmp_path / "run.json").write_bytes(msgspec.json.encode(result))
     assert any(tmp_path.rglob("*.jsonl")), "traffic was made and recorded"

@@ -1,10 +1,8 @@
-"""Tests of the output and exit codes of `evenkeel prove --watch`, with a real Redis."""
+"""Tests of the URL of `--data`, and of the output and exit codes of `evenkeel report writes`."""
 
 from __future__ import annotations
 
 import json
-import os
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -13,8 +11,8 @@ from typer.testing import CliRunner, Result
 from evenkeel.chaos.clients.data import catalogue
 from evenkeel.chaos.clients.data.catalogue import find
 from evenkeel.chaos.clients.data.system import DataError, display_url
+from evenkeel.chaos.clients.data.writer import Writer
 from evenkeel.cli.main import build_app
-from tests.chaos.data import servers
 from tests.chaos.data.histories import acknowledged, history, stored
 
 pytestmark = pytest.mark.integration
@@ -27,22 +25,9 @@ def evenkeel(*arguments: str | Path) -> Result:
     return CliRunner().invoke(build_app([str(arguments[0])]), list(map(str, arguments)))
 
 
-@pytest.fixture
-def url() -> Iterator[str]:
-    pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
-    with servers.folder() as home:
-        started = servers.redis(home)
-        yield f"redis://127.0.0.1:{started.port}"
-        started.kill()
-
-
-def test_check_without_a_fault_passes_and_judge_reproduces_the_result(url: str, tmp_path: Path) -> None:
-    checked = evenkeel("prove", "--data", url, "--watch", "1s", "--run-dir", tmp_path, "-o", "json")
-    assert checked.exit_code == PASSED, checked.output
-    report = json.loads(checked.stdout)
-    assert report["verdict"] == "pass"
-    again = evenkeel("report", "writes", report["history"], "-o", "json")
-    assert json.loads(again.stdout) == report
+def test_a_complete_history_passes(tmp_path: Path) -> None:
+    result = evenkeel("report", "writes", history(tmp_path, acknowledged(9), stored(range(9))), "-o", "json")
+    assert (result.exit_code, json.loads(result.stdout)["verdict"]) == (PASSED, "pass")
 
 
 def test_lost_write_is_reported_and_exits_with_1(tmp_path: Path) -> None:
@@ -65,10 +50,9 @@ def test_unknown_verdict_exits_with_5(tmp_path: Path) -> None:
 )
 def test_unusable_url_gives_a_one_line_error(url: str, message: str, tmp_path: Path) -> None:
     pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
-    checked = evenkeel("prove", "--watch=30s", "--data", url, "--run-dir", tmp_path)
-    assert checked.exit_code == BAD_INPUT
-    assert message in checked.output
-    assert len(checked.output.splitlines()) == 1
+    with pytest.raises(DataError, match=message) as raised:
+        Writer(url, tmp_path).start()
+    assert len(str(raised.value).splitlines()) == 1
 
 
 def test_a_missing_client_library_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -94,7 +78,8 @@ def test_no_credential_is_shown(url: str, shown: str) -> None:
     assert display_url(url) == shown
 
 
-def test_url_can_be_given_in_the_environment(url: str, tmp_path: Path) -> None:
-    environment = {**os.environ, "EVENKEEL_DATA": url}
-    arguments = ["prove", "--watch", "1s", "--run-dir", str(tmp_path)]
-    assert CliRunner().invoke(build_app(["prove"]), arguments, env=environment).exit_code == PASSED
+def test_url_can_be_given_in_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("EVENKEEL_DATA", "mongodb://db")
+    result = evenkeel("prove", "--fault=pod-kill", "--dry-run", "--context=absent")
+    assert result.exit_code == BAD_INPUT
+    assert "mongodb://db" in result.output

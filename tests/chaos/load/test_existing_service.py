@@ -12,6 +12,7 @@ from evenkeel.chaos.load import runner
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.load.simulated import SimulatedCluster
 from tests.chaos.prober.local_server import LocalServer
+from tests.chaos.prober.servers import http_server
 from tests.chaos.traffic.shop import serving, write_locustfile
 
 pytestmark = pytest.mark.integration(waits=True)
@@ -31,16 +32,18 @@ def hpa(target: str) -> dict[str, object]:
 @pytest.fixture
 def existing_service_settings(settings: Settings, service: LocalServer, monkeypatch: pytest.MonkeyPatch) -> Settings:
     monkeypatch.setattr(KubeconfigCluster, "node_port_url", lambda self, port: None)
-    for name, seconds in (
+    for name, value in (
+        ("OWN_SERVICE_BASE_RATE", 10.0),
+        ("OWN_SERVICE_PEAK_RATE", 50.0),
         ("OWN_SERVICE_WARMUP_S", 1.0),
         ("OWN_SERVICE_PEAK_DURATION_S", 3.0),
         ("OWN_SERVICE_COOLDOWN_S", 1.0),
     ):
-        monkeypatch.setattr(f"evenkeel.chaos.load.scenarios.autoscaling.{name}", seconds)
+        monkeypatch.setattr(f"evenkeel.chaos.load.scenarios.autoscaling.{name}", value)
     # On a busy test machine, one late second out of five would make the verdict unknown.
     monkeypatch.setattr("evenkeel.chaos.load.generator.MAX_TIMER_LAG_S", 60.0)
     monkeypatch.setattr("evenkeel.chaos.load.recording.MAX_UNRECORDED_TRAFFIC_S", 60)
-    return msgspec.structs.replace(settings, app_url=service.url.rstrip("/"), load_peak=50.0, load_base=10.0)
+    return msgspec.structs.replace(settings, app_url=service.url.rstrip("/"))
 
 
 def test_service_is_loaded_and_evaluated_but_not_changed(
@@ -48,7 +51,10 @@ def test_service_is_loaded_and_evaluated_but_not_changed(
 ) -> None:
     simulated.objects[HPA_PATH] = {"items": [hpa("other"), hpa("web")]}
     simulated.objects[f"{HPA_PATH}/growing"] = hpa("web")
-    result = runner.run("ELA-01", existing_service_settings, "own")
+    with http_server() as (port, requests):
+        settings = msgspec.structs.replace(existing_service_settings, app_url=f"http://127.0.0.1:{port}/cart?id=1")
+        result = runner.run("ELA-01", settings, "own")
+    assert {request.line for request in requests} == {"GET /cart?id=1 HTTP/1.1"}
     assert (result.target, result.verdict) == ("reference/web", "fail"), result.reason
     assert "never: the autoscaler asked for more pods" in result.reason
     assert sum(p.ok for p in result.series[0].points) > 50

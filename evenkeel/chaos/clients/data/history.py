@@ -179,7 +179,7 @@ def read(path: Path) -> tuple[Header, Iterator[Record]]:
         header = msgspec.json.decode(next(lines, b""), type=Header)
     except msgspec.MsgspecError as error:
         raise HistoryError(
-            f"{path} is not a history file ({error}); use one written by `evenkeel prove --watch` or `--data`"
+            f"{path} is not a history file ({error}); use one written by `evenkeel prove --data`"
         ) from error
     if header.format != FORMAT:
         raise HistoryError(

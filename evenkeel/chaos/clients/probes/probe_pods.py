@@ -19,7 +19,7 @@ from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients.helper_pods import pod_state
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Recording, Writer
+from evenkeel.chaos.clients.prober.sample import Writer
 from evenkeel.chaos.clients.probes import client, placements
 from evenkeel.chaos.clients.probes.client import FINAL_LOG_READ_TIMEOUT_S, MAX_LAG_S, START_TIMEOUT_S, Client
 from evenkeel.chaos.clients.probes.merging import MARGIN_S, PERIOD_S, Merger, Witness
@@ -123,9 +123,9 @@ class ProbePods:
             state = f"on {probe.node} it is {pod_state(probe.read_pod())} ({probe.log_problem or 'its log is empty'})"
             raise ProbeError(f"no probe pod reported in time: {state}; see the events of the namespace evenkeel")
 
-    def recordings(self) -> list[Recording]:
-        """Return the latest samples of each pod that runs."""
-        return [pod.client.recording() for pod in self._pods if not pod.retired and not pod.is_starting]
+    def clients(self) -> list[Client]:
+        """Return the client of each pod that runs."""
+        return [pod.client for pod in self._pods if not pod.retired and not pod.is_starting]
 
     def finish(self, until: float) -> None:
         """Complete the samples file up to the monotonic time `until`, as far as the logs can be read."""

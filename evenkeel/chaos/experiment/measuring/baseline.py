@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.prober.outage import INCONCLUSIVE_REASONS, Interval, last_healthy_interval
+from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import FAILURE_MESSAGES, Recording, Sample
 from evenkeel.chaos.clients.probes import network_policy
+from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.kube.clusters.cluster import Cluster
 
 TIMEOUT_S = 40.0  # the longest wait for a baseline
 POLL_S = 0.2
@@ -21,71 +26,79 @@ class NotMeasuredError(Exception):
     """There is no baseline, or the measurement could not start. No fault was injected."""
 
 
-def establish(run: ExperimentRun, measurement: Measurement) -> None:
-    """Wait until no probe has failed for the experiment's `baseline_s` seconds.
+@dataclass(frozen=True)
+class Baseline:
+    """The probes that must succeed: those of `prober`, and those of the probe pods that `clients` returns."""
 
-    Raises:
-        NotMeasuredError: That did not happen within `TIMEOUT_S`, or the prober ended.
-    """
-    for _ in attempts(TIMEOUT_S, POLL_S):
-        if measurement.active_prober.ended_early:
-            raise NotMeasuredError(
-                f"no baseline was measured: the prober process exited before the fault: "
-                f"{measurement.active_prober.ended_early}"
-            )
-        interval = _current_interval(run, measurement)
-        if interval is not None and interval.length >= run.experiment.baseline_s:
-            measurement.steady_since = interval.start
-            return
-    raise NotMeasuredError(_timeout_message(run, measurement))
+    cluster: Cluster
+    clock: Clock
+    prober: Prober | None
+    clients: Callable[[], Sequence[Client]]
+    max_age_s: float  # of the newest sample
+
+    def wait(self, length_s: float, timeout_s: float) -> float:
+        """Wait until no probe has failed for `length_s` seconds, and return the monotonic time since which none has.
+
+        Raises:
+            NotMeasuredError: That did not happen within `timeout_s` seconds, or the prober ended.
+        """
+        for _ in attempts(timeout_s, POLL_S):
+            if self.prober is not None and self.prober.ended_early:
+                raise NotMeasuredError(
+                    f"no baseline was measured: the prober process exited before the fault: {self.prober.ended_early}"
+                )
+            interval = self.current()
+            if interval is not None and interval.length >= length_s:
+                return interval.start
+        raise NotMeasuredError(
+            f"no baseline: timed out after {timeout_s:g} s waiting for {length_s:g} s without a failed probe; "
+            f"nothing was changed {self._explanation()}"
+        )
+
+    def current(self) -> Interval | None:
+        """Return the latest interval in which all probes succeeded, or None if a target is failing or not probed."""
+        outside = [] if self.prober is None else [self.prober.recording()]
+        intervals = [
+            last_healthy_interval(recording.samples[target.name], target.interval_s)
+            for recording in (*outside, *(client.recording() for client in self.clients()))
+            for target in recording.targets
+        ]
+        steady_intervals = [interval for interval in intervals if interval is not None]
+        if len(steady_intervals) < len(intervals) or not steady_intervals:
+            return None
+        since = max(interval.start for interval in steady_intervals)
+        until = min(interval.end for interval in steady_intervals)
+        return Interval(since, until) if self.clock.now() - until <= self.max_age_s else None
+
+    def _explanation(self) -> str:
+        details = [] if self.prober is None else _failing(self.prober.recording())
+        unreachable = False
+        for client in self.clients():
+            recording = client.recording()
+            if failures := ", ".join(_failing(recording)) or client.log_problem:
+                details.append(f"from inside, on {client.node}: {failures}")
+            unreachable = unreachable or any(map(_never_responded, recording.samples.values()))
+        advice = f". {network_policy.advice(self.cluster)}" if unreachable else ""
+        return f"({'; '.join(details) or 'no probe was sent'}){advice}"
+
+
+def establish(run: ExperimentRun, measurement: Measurement) -> None:
+    """Wait until no probe has failed for the experiment's `baseline_s` seconds. Raises `NotMeasuredError`."""
+    measurement.steady_since = _of(run, measurement).wait(run.experiment.baseline_s, TIMEOUT_S)
 
 
 def reestablish_if_broken(run: ExperimentRun, measurement: Measurement) -> None:
     """If the experiment's own preparation ended the baseline, wait for the next one. Raises `NotMeasuredError`."""
-    interval = _current_interval(run, measurement)
+    interval = _of(run, measurement).current()
     if measurement.active_prober.ended_early or interval is None or interval.start > measurement.steady_since:
         establish(run, measurement)
 
 
-def _current_interval(run: ExperimentRun, measurement: Measurement) -> Interval | None:
-    """Return the latest interval in which all probes succeeded, or None if a target is failing or not probed."""
-    intervals = [
-        last_healthy_interval(recording.samples[target.name], target.interval_s)
-        for recording in (
-            measurement.active_prober.recording(),
-            *(client.recording() for client in measurement.clients),
-        )
-        for target in recording.targets
-    ]
-    steady_intervals = [interval for interval in intervals if interval is not None]
-    if len(steady_intervals) < len(intervals) or not steady_intervals:
-        return None
-    since = max(interval.start for interval in steady_intervals)
-    until = min(interval.end for interval in steady_intervals)
+def _of(run: ExperimentRun, measurement: Measurement) -> Baseline:
+    probes = (*measurement.profile_probes.inside, *measurement.profile_probes.outside)
     # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
-    newest_s = max(
-        [
-            MAX_SAMPLE_AGE_S,
-            *(probe.timeout_s for probe in (*measurement.profile_probes.inside, *measurement.profile_probes.outside)),
-        ]
-    )
-    return Interval(since, until) if run.clock.now() - until <= newest_s else None
-
-
-def _timeout_message(run: ExperimentRun, measurement: Measurement) -> str:
-    """Return the message that explains why there is no baseline."""
-    details = _failing(measurement.active_prober.recording())
-    unreachable = False
-    for client in measurement.clients:
-        recording = client.recording()
-        if failures := ", ".join(_failing(recording)) or client.log_problem:
-            details.append(f"from inside, on {client.node}: {failures}")
-        unreachable = unreachable or any(map(_never_responded, recording.samples.values()))
-    return (
-        f"no baseline: timed out after {TIMEOUT_S:g} s waiting for {run.experiment.baseline_s:g} s without a failed "
-        f"probe; nothing was changed ({'; '.join(details) or 'no probe was sent'})"
-        + (f". {network_policy.advice(run.context.cluster)}" if unreachable else "")
-    )
+    max_age_s = max([MAX_SAMPLE_AGE_S, *(probe.timeout_s for probe in probes)])
+    return Baseline(run.context.cluster, run.clock, measurement.active_prober, lambda: measurement.clients, max_age_s)
 
 
 def _never_responded(samples: Sequence[Sample]) -> bool:

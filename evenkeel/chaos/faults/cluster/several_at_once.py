@@ -91,7 +91,7 @@ class SeveralAtOnce(Fault):
         capabilities={Capability.NODE_POWER},
         permissions=(*node_failures.CONTROL_PLANE_PERMISSIONS, Permission("list", "pods")),
     )
-    disruption = Disruption(safeguards=(require_spare_nodes,), footprints=footprints, soak_safe=True)
+    disruption = Disruption(safeguards=(require_spare_nodes,), footprints=footprints)
     timing = Timing(observe_s=(10, 460), healthy_within_s=240)
     observers = (
         Steps(node_failures.untimed_failure_steps),

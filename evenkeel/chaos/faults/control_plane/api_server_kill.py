@@ -33,7 +33,7 @@ class ApiServerKill(Fault):
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC}, permissions=(Permission("get", "pods", "", "kube-system"),)
     )
-    disruption = Disruption(safeguards=(partial(elections.require_standby, component=API_SERVER),), soak_safe=True)
+    disruption = Disruption(safeguards=(partial(elections.require_standby, component=API_SERVER),))
     timing = Timing(verify_timeout_s=60.0)
     observers = (Steps(restarts.static_pod_steps),)
     checks = (SingleLeader(), NoOtherRestarts(lambda victim: {victim.name}))

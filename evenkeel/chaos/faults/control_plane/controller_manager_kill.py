@@ -24,7 +24,7 @@ class ControllerManagerKill(Fault):
     targets = {"controller-manager": "kube-controller-manager", "scheduler": "kube-scheduler"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_EXEC}, permissions=(elections.PERMISSION,))
-    disruption = Disruption(safeguards=(elections.require_standby,), soak_safe=True)
+    disruption = Disruption(safeguards=(elections.require_standby,))
     observers = (Steps(elections.takeover_steps),)
     checks = (SingleLeader(), NoOtherRestarts(lambda victim: {f"{victim.name}-{victim.node}"}))
 

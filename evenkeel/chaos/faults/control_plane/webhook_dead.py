@@ -71,7 +71,7 @@ class WebhookDead(Fault):
     targets = {"own": "Evenkeel's own webhook with failurePolicy Fail, for the pods of Evenkeel's namespace"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(permissions=helper_webhook.PERMISSIONS, setup=deploy_webhook)
-    disruption = Disruption(stopped_probes={POD_CREATE_PROBE}, soak_safe=True)
+    disruption = Disruption(stopped_probes={POD_CREATE_PROBE})
     timing = Timing(observe_s=(8, 60))
     observers = (Probe(pod_creation_targets),)
     checks = (AuditDetects("SYS-23", Stage.BEFORE_INJECTION), AfterRollback(check_admission))

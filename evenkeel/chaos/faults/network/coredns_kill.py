@@ -35,7 +35,7 @@ class CorednsKill(Fault):
     title = "kill CoreDNS"
     targets = {"one": "one of its pods", "all": "all of its pods at once"}
     requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS)
-    disruption = Disruption(safeguards=(require_all_ready,), soak_safe=True)
+    disruption = Disruption(safeguards=(require_all_ready,))
     observers = (*pod_deletion.system_pod_observers(SELECTOR), Probe(pod_dns.dns_targets))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

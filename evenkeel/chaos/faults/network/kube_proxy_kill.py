@@ -8,7 +8,6 @@ from __future__ import annotations
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, pod_deletion, pod_dns
-from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observers import Probe
 from evenkeel.chaos.faults.requirements import Requirements
@@ -36,7 +35,6 @@ class KubeProxyKill(Fault):
     title = "kill kube-proxy"
     targets = {"worker": "the kube-proxy of the worker that runs most pods of the application"}
     requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS)
-    disruption = Disruption(soak_safe=True)
     observers = (*pod_deletion.system_pod_observers(SELECTOR), Probe(worker_dns_targets))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

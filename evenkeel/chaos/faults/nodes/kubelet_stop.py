@@ -58,7 +58,7 @@ class KubeletStop(Fault):
             Permission("get", "leases", "coordination.k8s.io", NODE_LEASE_NAMESPACE),
         ),
     )
-    disruption = node_failures.SOAK_SAFE_NODE_DISRUPTION
+    disruption = node_failures.NODE_DISRUPTION
     timing = Timing(observe_s=(15, 90), verify_timeout_s=120.0)
     observers = (Steps(node_failures.failure_steps), Until(pods_replaced))
     persistence = Persistence()

@@ -113,7 +113,6 @@ class NodeDrain(Fault):
     disruption = Disruption(
         safeguards=(node_failures.require_spare_nodes, require_drainable),
         footprints=eviction_footprints,
-        soak_safe=True,
     )
     timing = Timing(healthy_within_s=240)
     # The budgets set the pace of the evictions, so the replacement has no time limit.

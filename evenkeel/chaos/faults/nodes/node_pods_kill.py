@@ -36,7 +36,7 @@ class NodePodsKill(Fault):
     application_targets = tuple(targets)
     aims = (NamedNode,)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
-    disruption = Disruption(safeguards=(require_unexhausted_budgets,), soak_safe=True)
+    disruption = Disruption(safeguards=(require_unexhausted_budgets,))
     observers = (Steps(replacements.replacement_steps),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -17,7 +17,6 @@ import msgspec
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
-from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.nodes import inodes, neighbours
@@ -119,7 +118,6 @@ class ResourceHog(Fault):
         permissions=(*helper_pods.PERMISSIONS, Permission("get", "pods", "metrics.k8s.io", NAMESPACE)),
         setup=provide_images,
     )
-    disruption = Disruption(soak_safe=True)
     timing = Timing(observe_s=(10, 90), verify_timeout_s=100.0)
     observers = (
         Poll(partial(helper_pods.role_poller, role=HOG_POD_ROLE)),

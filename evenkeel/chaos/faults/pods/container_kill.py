@@ -43,7 +43,7 @@ class ContainerKill(Fault):
             Permission("list", "poddisruptionbudgets", "policy", APP_NAMESPACE),
         ),
     )
-    disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), soak_safe=True)
+    disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,))
     timing = Timing(verify_timeout_s=60.0)
     observers = (Steps(restarts.app_pod_steps),)
 

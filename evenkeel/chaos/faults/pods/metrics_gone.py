@@ -109,7 +109,7 @@ class MetricsGone(Fault):
         ),
         setup=create_autoscaled_workload,
     )
-    disruption = Disruption(footprints=metrics_server_footprints, soak_safe=True)
+    disruption = Disruption(footprints=metrics_server_footprints)
     timing = Timing(observe_s=(20, 90), verify_timeout_s=60.0)
     observers = (Poll(autoscaled.scaling_poller), Steps(autoscaler_steps))
     checks = (During(check_no_side_effects),)

@@ -56,7 +56,7 @@ class PodKill(Fault):
     application_targets = tuple(targets)
     aims = (NamedPod, NamedWorkloads)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
-    disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), soak_safe=True)
+    disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,))
     observers = (Poll(other_pods_poller), Steps(replacement_steps))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

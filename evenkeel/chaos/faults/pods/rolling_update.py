@@ -172,7 +172,7 @@ class RollingUpdate(Fault):
             *allow("list delete", "replicasets", "apps", APP_NAMESPACE),
         )
     )
-    disruption = Disruption(safeguards=(require_working_strategy,), footprints=rollout_footprints, soak_safe=True)
+    disruption = Disruption(safeguards=(require_working_strategy,), footprints=rollout_footprints)
     timing = Timing(observe_s=(10, 120), healthy_within_s=240, verify_timeout_s=60.0)
     observers = (Poll(revisions.rollout_poller), Steps(_for_each_workload(rollout_steps)))
     checks = (During(_for_each_workload(check_rollout), pollers=(revisions.POLLER_NAME, ENDPOINTS)),)

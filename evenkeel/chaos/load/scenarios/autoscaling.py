@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
+from urllib.parse import urlsplit
 
 from msgspec.structs import replace
 
@@ -34,6 +35,8 @@ LATENCY_TARGET_S = 0.5  # the limit of p95 latency
 WARMUP_S = 6.0
 SETTLED_S = 20.0  # at the minimum: the removed pods end, Prometheus notices, and the autoscaler decides again
 # For the user's own service, whose autoscaler probably has the default stabilization window of 300 s.
+OWN_SERVICE_BASE_RATE = 20.0
+OWN_SERVICE_PEAK_RATE = 100.0
 OWN_SERVICE_WARMUP_S = 20.0
 OWN_SERVICE_PEAK_DURATION_S = 240.0
 OWN_SERVICE_COOLDOWN_S = 420.0
@@ -194,7 +197,7 @@ def _watch_own_service(context: LoadContext) -> tuple[Workload, Traffic]:
         LoadTestError: No HorizontalPodAutoscaler targets the Deployment.
         RestError: An API request failed.
     """
-    settings = context.settings
+    url = urlsplit(context.settings.app_url)
     app = context.settings.applications[0]
     path = resource_path("autoscaling/v2/horizontalpodautoscalers", app.namespace)
     for scaler in context.rest.items(path, HorizontalPodAutoscaler):
@@ -209,10 +212,10 @@ def _watch_own_service(context: LoadContext) -> tuple[Workload, Traffic]:
     context.watch(subject, every_s=1.0)
     return subject, Traffic(
         shape="step",
-        host=settings.app_url,
-        peak=settings.load_peak,
-        base=settings.load_base,
-        parameters={"path": settings.load_path},
+        host=f"{url.scheme}://{url.netloc}",
+        peak=OWN_SERVICE_PEAK_RATE,
+        base=OWN_SERVICE_BASE_RATE,
+        parameters={"path": (url.path or "/") + (url.query and f"?{url.query}")},
         warm=OWN_SERVICE_WARMUP_S,
         hold=OWN_SERVICE_PEAK_DURATION_S,
         cool=OWN_SERVICE_COOLDOWN_S,

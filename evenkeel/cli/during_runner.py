@@ -1,12 +1,15 @@
-"""Runs an observation of services, writes its report, and prints its summary."""
+"""Runs the command of `--during` in an observed block, writes its report, and prints its summary."""
 
 from __future__ import annotations
 
+import signal
+import subprocess
 import sys
 import threading
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
+from typing import IO
 
 from msgspec.structs import replace
 
@@ -16,76 +19,76 @@ from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, ex
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.prober.prober import ProberError
+from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.conclusion.disruptions import POD_SAMPLES_FILE, REMAINDER, SAMPLES_FILE
+from evenkeel.chaos.experiment.measuring.baseline import NotMeasuredError
+from evenkeel.chaos.experiment.observed_block import ObservedBlock
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.history.follower import MAX_SETTLING_S
-from evenkeel.chaos.prove import recording
+from evenkeel.chaos.prove import during, recording
+from evenkeel.chaos.prove.during import HOW_TO_PROBE
 from evenkeel.chaos.prove.scope import Scope
-from evenkeel.chaos.prove.watch import period
-from evenkeel.chaos.prove.watch.observer import Observer
-from evenkeel.chaos.prove.watch.results import POD_SAMPLES_FILE, REMAINDER, SAMPLES_FILE
-from evenkeel.chaos.prove.watch.subjects import HOW_TO_PROBE
-from evenkeel.chaos.result import FAIL, UNKNOWN, Check, Result, Target, outage_text
-from evenkeel.cli.output import exit_on_error, print_result, print_stderr, wrap_to_terminal
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
+from evenkeel.chaos.safety.interrupt import collected_signals
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import WRITE_HINT
 from evenkeel.cli.prove_text import REACHABILITY_NOTE
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.report import matrix, wording
 from evenkeel.report.writer import RunWriter
 
+COMMAND_CHECK = "command"
 MAX_NAMES = 8
 MAX_NEWS = 10  # lines at a time
 NEWS_INTERVAL_S = 1.0
 MAX_SILENCE_S = 300.0  # some CI systems end a job that prints nothing for ten minutes
 
 
-def execute(service: str, settings: Settings, command: str, seconds: float, *, probe_pods: bool, json: bool) -> int:
-    """Observe while `command` runs, or without one for `seconds`. Write the report, and return the exit code."""
+def execute(service: str, settings: Settings, command: str, *, probe_pods: bool, json: bool) -> int:
+    """Observe while `command` runs. Write the report, and return the exit code."""
     if service and settings.namespace and "/" not in service:
         service = f"{settings.namespace}/{service}"
     scope = Scope(service=service) if service else Scope(namespace=settings.namespace)
     with exit_on_error(UsageError, ClusterError, ValueError):
-        observer = Observer(settings, scope, probe_pods=probe_pods)
+        plan, snapshot = during.plan(settings, scope, probe_pods=probe_pods)
     with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
-        writer = recording.start_run(observer.estimates.snapshot, settings)
+        writer = recording.start_run(snapshot, settings)
     assert writer.directory is not None
-    with period.collected_signals() as signals:
+    block = ObservedBlock(plan)
+    with collected_signals() as signals, ExitStack() as stack:
         try:
-            with exit_on_error(UsageError, ClusterError), exit_on_error(ProberError, code=EXIT_INTERNAL_ERROR):
-                try:
-                    observer.start(writer.directory)
-                except (UsageError, ClusterError, ProberError) as error:
-                    observer.stop()
-                    for name in (SAMPLES_FILE, POD_SAMPLES_FILE):
-                        (writer.directory / name).unlink(missing_ok=True)
-                    writer.run.problems.append(str(error))
-                    writer.finish(model.State.FINISHED, EXIT_BAD_INPUT)
-                    raise
-            _announce(observer)
-            with _showing_news(observer):
-                checks = _wait(observer, command, seconds, signals, json=json)
-            experiments = observer.conclude(checks)
-        finally:
-            observer.stop()
-        return _conclude(observer, writer, experiments, interrupted=bool(signals), json=json)
+            stack.enter_context(block.opened(writer.directory))
+        except (NotMeasuredError, ProbeError, ClusterError, ProberError) as error:
+            for name in (SAMPLES_FILE, POD_SAMPLES_FILE):
+                (writer.directory / name).unlink(missing_ok=True)
+            code = EXIT_INTERNAL_ERROR if isinstance(error, ProberError) else EXIT_BAD_INPUT
+            writer.run.problems.append(str(error))
+            writer.finish(model.State.FINISHED, code)
+            exit_with_error(f"the command was not run: {error}", code=code)
+        _announce(block)
+        with _showing_news(block):
+            checks = [] if signals else [_run_until_settled(block, command, signals, json=json)]
+        experiments = block.conclude(checks)
+        return _conclude(block, writer, experiments, interrupted=bool(signals), json=json)
 
 
-def _announce(observer: Observer) -> None:
-    names = list(dict.fromkeys(subject.row.name for subject in observer.subjects))
+def _announce(block: ObservedBlock) -> None:
+    names = list(dict.fromkeys(subject.row.name for subject in block.plan.subjects))
     _say(f"Observing {join_truncated(names, MAX_NAMES)}. Ctrl-C ends it sooner, and still writes the report.")
-    if observer.unprobed:
-        _say(_unprobed_sentence(observer.unprobed))
+    if block.plan.unprobed:
+        _say(_unprobed_sentence(block.plan.unprobed))
 
 
 @contextmanager
-def _showing_news(observer: Observer) -> Iterator[None]:
+def _showing_news(block: ObservedBlock) -> Iterator[None]:
     """Print the changes of nodes and pods as they happen, and a sign of life when there has been none for long."""
     ended = threading.Event()
 
     def show() -> None:
         began = printed = time.monotonic()
         while not ended.wait(NEWS_INTERVAL_S):
-            news = observer.take_news()
+            news = block.take_news()
             lines = [f"{wording.format_time(at)}  {text}" for at, text in news[:MAX_NEWS]]
             if len(news) > MAX_NEWS:
                 lines.append(f"... and {wording.count(len(news) - MAX_NEWS, 'more change')}")
@@ -104,15 +107,36 @@ def _showing_news(observer: Observer) -> Iterator[None]:
         thread.join(NEWS_INTERVAL_S)
 
 
-def _wait(observer: Observer, command: str, seconds: float, signals: list[int], *, json: bool) -> list[Check]:
-    if not command or signals:
-        wait_until(lambda: signals, seconds)
-        return []
-    check = period.run_command(command, signals, _say, stdout=sys.__stderr__ if json else None)
+def _run_until_settled(block: ObservedBlock, command: str, signals: Sequence[int], *, json: bool) -> Check:
+    check = run_command(command, signals, stdout=sys.__stderr__ if json else None)
     ended = time.monotonic()
     _say(f"{check.message.capitalize()}." + ("" if signals else " Observing until the pods have settled."))
-    wait_until(lambda: signals or observer.is_settled(ended), MAX_SETTLING_S)
-    return [check]
+    wait_until(lambda: signals or block.is_settled(ended), MAX_SETTLING_S)
+    return check
+
+
+def run_command(command: str, signals: Sequence[int], stdout: IO[str] | None = None) -> Check:
+    """Run `command` in a shell with this process's terminal, and return how it ended.
+
+    It is never killed, because an upgrade that is cut off is worse than a late report. The terminal sends Ctrl-C to it
+    too, and SIGTERM is passed on. After a second signal it is left running.
+    """
+    try:
+        process = subprocess.Popen(command, shell=True, stdout=stdout)  # noqa: S602 - the user's own command line
+    except OSError as error:
+        return Check(name=COMMAND_CHECK, verdict=FAIL, message=f"the command could not be started: {error.strerror}")
+    wait_until(lambda: process.poll() is not None or signals)
+    if process.poll() is None:
+        if signal.SIGTERM in signals:
+            process.terminate()
+        _say("Interrupted: observing until the command ends. Interrupt again to stop waiting for it.")
+        wait_until(lambda: process.poll() is not None or len(signals) > 1)
+    code = process.poll()
+    if code is None:
+        message = f"the command was still running, as process {process.pid}; its result is not known"
+        return Check(name=COMMAND_CHECK, verdict=UNKNOWN, message=message)
+    ending = f"was ended by signal {-code}" if code < 0 else f"{'failed' if code else 'ended'} with exit code {code}"
+    return Check(name=COMMAND_CHECK, verdict=FAIL if code else PASS, message=f"the command {ending}")
 
 
 def _say(text: str) -> None:
@@ -120,15 +144,15 @@ def _say(text: str) -> None:
 
 
 def _conclude(
-    observer: Observer, writer: RunWriter, experiments: list[Result], *, interrupted: bool, json: bool
+    block: ObservedBlock, writer: RunWriter, experiments: list[Result], *, interrupted: bool, json: bool
 ) -> int:
     run = writer.run
     run.experiments = experiments
-    run.matrix = replace(with_measurements(observer.estimates.matrix, experiments), evaluated=False)
+    run.matrix = replace(with_measurements(block.plan.matrix, experiments), evaluated=False)
     code, reason = exit_status(experiments, interrupted=interrupted)
     with exit_on_error(OSError, hint=WRITE_HINT):
         writer.finish(model.State.INTERRUPTED if interrupted else model.State.FINISHED, code)
-    text = wrap_to_terminal("\n".join(summary(run, len(observer.disruptions))), hanging=3)
+    text = wrap_to_terminal("\n".join(summary(run, len(block.disruptions))), hanging=3)
     ending = wrap_to_terminal(f"\nExit code {code}: {reason}.", hanging=3) if code else ""
     print_result(run, f"{text}\nReport: {writer.report_path}{ending}", json=json)
     for error in writer.errors:
@@ -154,8 +178,8 @@ def summary(run: model.Run, disruptions: int) -> Iterator[str]:
     remainder = run.experiments[-1]
     length = wording.duration(wording.elapsed(remainder.started, remainder.finished))
     yield from ("", f"Observed for {length}, and saw {wording.count(disruptions, 'disruption')}.")
-    if not disruptions and any(check.name == period.COMMAND_CHECK for check in remainder.checks):
-        yield "If the command only starts the work, make it wait for the end, or use --watch."
+    if not disruptions and any(check.name == COMMAND_CHECK for check in remainder.checks):
+        yield "If the command only starts the work, make it wait for the end."
     for experiment in run.experiments:
         failed = [target for target in experiment.targets if target.failed]
         if experiment.name != REMAINDER:

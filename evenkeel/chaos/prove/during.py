@@ -1,10 +1,9 @@
-"""Chooses the services of an observation, and the requests that are sent to them."""
+"""Plans the block of `evenkeel prove --during`: its services, and the requests that are sent to them."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
 
 from msgspec.structs import replace
 
@@ -16,11 +15,15 @@ from evenkeel.chaos.clients.probes import routes, user_probes
 from evenkeel.chaos.context.application import Application, fixed_selector
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.conclusion.disruptions import Subject
+from evenkeel.chaos.experiment.observed_block import ObservationPlan
 from evenkeel.chaos.experiment.runner import UsageError
-from evenkeel.chaos.prove.estimation import Estimates
+from evenkeel.chaos.history.follower import FORBIDDEN, NODES_PATH
+from evenkeel.chaos.prove.estimation import Estimates, estimate
+from evenkeel.chaos.prove.scope import Scope
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import LabelSelector
-from evenkeel.kube.rest import Rest
+from evenkeel.kube.rest import Rest, RestError
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.snapshot.views.cluster_dns import ClusterDNS
 
@@ -28,18 +31,55 @@ DNS_ROW = "DNS"
 HOW_TO_PROBE = "give it a probe with a `url` in the policy, or name it or its namespace and pass --probe-pods"
 
 
-@dataclass(frozen=True)
-class Subject:
-    """One request to one service. `needs` are the services that it depends on, directly or not."""
+def plan(settings: Settings, scope: Scope, *, probe_pods: bool) -> tuple[ObservationPlan, Snapshot]:
+    """Return what to observe, and the snapshot from which its failure matrix was estimated. This only reads.
 
-    row: Row
-    target: Target
-    needs: frozenset[str] = frozenset()
-    inside: bool = False  # probe pods send it, and not this machine
-    other_ports: tuple[int, ...] = ()  # those of its Service that a health check leaves out
+    Raises:
+        ClusterError: The cluster can't be read.
+        UsageError: No chosen service can be observed.
+        ValueError: The policy or a probe is invalid.
+    """
+    rest = Rest.for_cluster(settings.open_cluster())
+    if sees_nodes := _may_list_nodes(rest):  # the namespace only chooses the services
+        settings = replace(settings, namespace="")
+    cluster = settings.open_cluster()
+    if probe_pods and (not sees_nodes or cluster.confined_to):
+        raise UsageError(
+            "--probe-pods must read the whole cluster, to keep its pods off the nodes that are being drained; "
+            "ask for what `evenkeel cluster role` prints, or use probes that have a `url`"
+        )
+    estimates, profile = estimate(settings, scope), settings.load_profile()
+    subjects = _find_subjects(estimates, settings, profile, rest, probe_pods=probe_pods, all_chosen=bool(scope.name))
+    if any(subject.target.api for subject in subjects):
+        raise UsageError("a URL of the API server's service proxy can't be observed; use the service's own URL")
+    services = estimates.application.services
+    unprobed = sorted(services.keys() - {each.row.name for each in subjects})
+    planned = ObservationPlan(
+        cluster=cluster,
+        profile=profile,
+        matrix=estimates.matrix,
+        subjects=subjects,
+        selectors=_selectors(estimates, subjects),
+        sees_nodes=sees_nodes,
+        detection_s=estimates.application.detection_s,
+        unprobed=unprobed,
+        # Without a scope, the probes choose the services. A workload without a Service gets no requests from anyone.
+        missed=[name for name in unprobed if scope.name and services[name].row.probed_as],
+    )
+    return planned, estimates.snapshot
 
 
-def find_subjects(
+def _may_list_nodes(rest: Rest) -> bool:
+    try:
+        rest.request("GET", NODES_PATH, {"limit": 1})
+    except RestError as error:
+        if error.status != FORBIDDEN:
+            raise
+        return False
+    return True
+
+
+def _find_subjects(
     estimates: Estimates, settings: Settings, profile: Profile, rest: Rest, *, probe_pods: bool, all_chosen: bool
 ) -> list[Subject]:
     """Return the requests to the services: those with an external URL, and with `probe_pods` those from inside.
@@ -126,8 +166,7 @@ def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Subje
     return Subject(row, replace(routes.DNS_TARGET, service=DNS_ROW), needs, inside=True)
 
 
-def selectors(estimates: Estimates, subjects: list[Subject]) -> Mapping[str, LabelSelector]:
-    """Return the label selectors of the observed Services and of their dependencies, by NAMESPACE/NAME."""
+def _selectors(estimates: Estimates, subjects: list[Subject]) -> Mapping[str, LabelSelector]:
     names = {name for subject in subjects for name in (subject.row.name, *subject.needs) if "/" in name}
     services = {name: estimates.snapshot.get_object(Service, *name.split("/", 1)) for name in names}
     labels = {name: fixed_selector(service) for name, service in services.items() if service is not None}

@@ -14,19 +14,19 @@ from evenkeel.base import profile
 from evenkeel.base.result.matrix import Basis, Cell, Dependency, Effect, Matrix, Row, Scenario, Strength
 from evenkeel.base.result.measurement import with_measurements
 from evenkeel.base.result.model import State
+from evenkeel.chaos.checks.attribution import find_disruptions
 from evenkeel.chaos.clients.prober import series
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.outage import Interval, compute_outage
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.chaos.clients.prober.series import Series
+from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation, Subject, period_of, results
 from evenkeel.chaos.history.cluster_history import History, Seen
-from evenkeel.chaos.prove.watch import results
-from evenkeel.chaos.prove.watch.attribution import find_disruptions
-from evenkeel.chaos.prove.watch.subjects import Subject
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, timestamp
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.model.impact.columns import SCENARIOS
+from evenkeel.model.impact.outage_limit import OutageLimit
 from evenkeel.report import origin, wording
 from evenkeel.report.writer import RunWriter
 
@@ -102,11 +102,11 @@ class Story:
 
     def observe(self, outcome: Callable[[float], Outcome], seconds: float = 200) -> list[Result]:
         disruptions = find_disruptions(self.history.episodes, self.history.losses, detection_s=40)
-        measured = Series(TARGET, 0.0, [results.period_of(each) for each in disruptions])
+        measured = Series(TARGET, 0.0, [period_of(each) for each in disruptions])
         for sample in samples(seconds, outcome):
             measured.add(sample)
         measured.finish(seconds)
-        observation = results.Observation(
+        observation = Observation(
             period=Interval(0, seconds),
             subjects=[Subject(WEB, TARGET, frozenset({DB.name}))],
             series={TARGET.name: measured},
@@ -115,7 +115,7 @@ class Story:
             profile=profile.load(),
             timestamp=timestamp,
         )
-        return results.experiments(observation)
+        return results(observation)
 
 
 def outages(experiments: Sequence[Result]) -> list[tuple[str, int]]:
@@ -191,7 +191,7 @@ def test_an_outage_far_from_every_disruption_is_not_attributed_but_still_fails()
     story = Story()
     story.drain(10, "a", "web-1", "web-3")
     drain, remainder = story.observe(during([(100, 190)]))
-    assert (drain.verdict, remainder.verdict, remainder.name) == (PASS, FAIL, results.REMAINDER)
+    assert (drain.verdict, remainder.verdict, remainder.name) == (PASS, FAIL, REMAINDER)
 
 
 def test_the_totals_of_an_observation_do_not_speak_of_faults(tmp_path: Path) -> None:
@@ -242,6 +242,14 @@ def test_a_drain_after_the_timeline_is_full_is_not_ok(monkeypatch: pytest.Monkey
     story = Story()
     story.drain(100, "a", "web-1", "web-3")
     assert measured_cells(story.observe(during([(10, 11)]))) == {}
+
+
+@pytest.mark.parametrize("limit_s", [None, 60.0])
+def test_outages_that_were_not_all_kept_are_no_pass(limit_s: float | None, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(series, "MAX_WINDOWS", 2)
+    monkeypatch.setattr(f"{results.__module__}.observed_limit", lambda *_: OutageLimit(limit_s))
+    [remainder] = Story().observe(during([(start, start + 1) for start in (20, 60, 100, 140)]))
+    assert remainder.verdict is UNKNOWN
 
 
 def test_slices_give_the_same_outages_as_all_samples_at_once() -> None:

@@ -6,27 +6,27 @@ import signal
 
 import pytest
 
-from evenkeel.chaos.prove.watch.period import collected_signals, run_command
 from evenkeel.chaos.result import FAIL, PASS, Result
-from evenkeel.cli.watch_runner import exit_status
+from evenkeel.chaos.safety.interrupt import collected_signals
+from evenkeel.cli.during_runner import exit_status, run_command
 from evenkeel.report.origin import redacted_command
 
 
 @pytest.mark.parametrize(("interrupted", "code"), [(False, 1), (True, 2)])
 def test_a_failed_command_is_the_first_reason_for_the_exit_code(interrupted: bool, code: int) -> None:
-    result = Result(name="observation", verdict=FAIL, checks=[run_command("exit 7", [], print)])
+    result = Result(name="observation", verdict=FAIL, checks=[run_command("exit 7", [])])
     status, reason = exit_status([result], interrupted=interrupted)
     assert status == code
     assert reason.startswith("the command failed with exit code 7")
 
 
 def test_after_ctrl_c_the_command_may_finish() -> None:
-    assert run_command("sleep 0.3", [signal.SIGINT], print).verdict is PASS
+    assert run_command("sleep 0.3", [signal.SIGINT]).verdict is PASS
 
 
 def test_sigterm_is_passed_on_to_the_command() -> None:
     with collected_signals() as signals:
-        check = run_command("kill -TERM $PPID; exec sleep 30", signals, print)
+        check = run_command("kill -TERM $PPID; exec sleep 30", signals)
     assert check.message == "the command was ended by signal 15"
 
 

@@ -4,22 +4,23 @@ from __future__ import annotations
 
 import heapq
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Row, Scenario
-from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.checks.attribution import Causes, Disruption, Kind
+from evenkeel.chaos.checks.record import ExperimentRecord
+from evenkeel.chaos.checks.verdict import decide
+from evenkeel.chaos.clients.prober import config
 from evenkeel.chaos.clients.prober.outage import Interval, Window, overlap
 from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.experiment.conclusion.probe_results import evaluate_outage
 from evenkeel.chaos.history.cluster_history import SETTLE_S
-from evenkeel.chaos.prove.watch.attribution import Causes, Disruption, Kind
-from evenkeel.chaos.prove.watch.subjects import Subject
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Proof, Result, Target, explain
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Proof, Result, Target
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, allowed_outage
 
@@ -30,6 +31,17 @@ REMAINDER = "observation"
 """The name of the last experiment. It holds the outages without a known cause, and the checks of the whole run."""
 
 Group = tuple[Disruption, ...]
+
+
+@dataclass(frozen=True)
+class Subject:
+    """One request to one service. `needs` are the services that it depends on, directly or not."""
+
+    row: Row
+    target: config.Target
+    needs: frozenset[str] = frozenset()
+    inside: bool = False  # probe pods send it, and not this machine
+    other_ports: tuple[int, ...] = ()  # those of its Service that a health check leaves out
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -53,7 +65,7 @@ def period_of(disruption: Disruption) -> Interval:
     return Interval(disruption.start - disruption.lead_s - 1.0, disruption.end + SETTLE_S)
 
 
-def experiments(observation: Observation) -> list[Result]:
+def results(observation: Observation) -> list[Result]:
     """Return the disruptions that concern an observed service in the order of their start, and last `REMAINDER`."""
     groups: dict[Group, dict[str, list[Window]]] = defaultdict(dict)
     for subject in observation.subjects:
@@ -66,8 +78,8 @@ def experiments(observation: Observation) -> list[Result]:
         for window in observation.series[name].windows:
             groups[causes.of(window)].setdefault(name, []).append(window)
     remainder = _remainder(observation, groups.pop(()))
-    results = (_disruption(observation, group, windows) for group, windows in groups.items())
-    worst = heapq.nlargest(MAX_EXPERIMENTS, (result for result in results if result.targets), key=_severity)
+    judged = (_disruption(observation, group, windows) for group, windows in groups.items())
+    worst = heapq.nlargest(MAX_EXPERIMENTS, (result for result in judged if result.targets), key=_severity)
     if len(worst) == MAX_EXPERIMENTS:
         message = f"only the worst {MAX_EXPERIMENTS} of {len(groups)} disruptions are listed"
         remainder.checks.append(Check(name="listed", verdict=UNKNOWN, message=message, affects_verdict=False))
@@ -201,14 +213,16 @@ def observed_limit(profile: Profile, row: Row, scenarios: Sequence[Scenario]) ->
 
 
 def _judged(result: Result) -> Result:
-    checks = [check.verdict for check in result.checks if check.affects_verdict]
-    verdict = merge([*checks, *(target.verdict for target in result.targets)])
-    reasons = [] if verdict is PASS else list(_reasons(result, verdict))
-    return replace(result, verdict=verdict, reason=join_truncated(reasons, 3, "; "))
-
-
-def _reasons(result: Result, verdict: str) -> Iterator[str]:
-    yield from (check.message for check in result.checks if check.affects_verdict and check.verdict == verdict)
-    for target in result.targets:
-        if target.verdict == verdict:
-            yield explain(target) if verdict == FAIL else f"{target.name}: {target.reason}"
+    # Of a fault, a target without a limit is only shown. Here it is a service that the user has chosen.
+    unlimited = [each for each in result.targets if each.budget_s is None and each.requests]
+    record = ExperimentRecord(
+        injected=True,
+        proven=True,
+        healthy=True,  # the checks say what had not settled
+        needs_limit=False,
+        problems=tuple(f"{each.name}: {each.reason}" for each in unlimited if each.verdict is UNKNOWN),
+        targets=tuple(result.targets),
+        checks=tuple(result.checks),
+    )
+    verdict, reason = decide(record)
+    return replace(result, verdict=verdict, reason="" if verdict is PASS else reason)

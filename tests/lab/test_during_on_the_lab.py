@@ -1,4 +1,4 @@
-"""`evenkeel prove --during` and `--watch` observe real drains and rollouts, from outside and with probe pods."""
+"""`evenkeel prove --during` observes real drains and rollouts, from outside and with probe pods."""
 
 from __future__ import annotations
 
@@ -104,7 +104,7 @@ def test_a_chosen_service_that_gets_no_request_is_no_pass(lab: Lab, tmp_path: Pa
         kubectl(lab, f"-n {namespace} rollout status deployment/other --timeout=90s")
         policy = tmp_path / "policy.yaml"
         policy.write_text(f"inside: [service]\nprobes: {{{app.app}: [{{url: '{app.app_url}'}}]}}")
-        options = ["--cluster=lab", f"--policy={policy}", f"--run-dir={tmp_path}", "--watch=2s"]
+        options = ["--cluster=lab", f"--policy={policy}", f"--run-dir={tmp_path}", "--during=true"]
         runs = [
             subprocess.run([sys.executable, "-m", "evenkeel", "prove", *options, *more], capture_output=True, text=True)
             for more in ([], ["-n", namespace], ["-n", namespace, "--probe-pods"])
@@ -136,10 +136,12 @@ def test_an_observer_sees_a_rollout_after_a_new_token_and_an_api_restart_and_ctr
         group = f"system:serviceaccounts:{namespace}"
         kubectl(lab, f"create clusterrolebinding {namespace} --clusterrole={namespace} --group={group}")
         log_in("first")
-        options = [f"--kubeconfig={kubeconfig}", f"--run-dir={tmp_path}", f"--app-url={app.app_url}", "--watch=1h"]
+        options = [f"--kubeconfig={kubeconfig}", f"--run-dir={tmp_path}", f"--app-url={app.app_url}"]
         options += with_probe_pods(tmp_path) if verbs == "*" else []
-        command = [sys.executable, "-m", "evenkeel", "prove", app.app, *options]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+        command = [sys.executable, "-m", "evenkeel", "prove", app.app, *options, "--during=sleep 3600"]
+        with subprocess.Popen(
+            command, process_group=0, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+        ) as process:
             assert process.stderr is not None
             try:
                 assert process.stderr.readline().startswith("Observing")
@@ -153,7 +155,7 @@ def test_an_observer_sees_a_rollout_after_a_new_token_and_an_api_restart_and_ctr
                 kubectl(lab, f"-n {namespace} rollout status deployment/web --timeout=180s")
                 time.sleep(15)
             finally:
-                process.send_signal(signal.SIGINT)
+                os.killpg(process.pid, signal.SIGINT)  # as a terminal does
                 output, news = process.communicate(timeout=60)
                 kubectl(lab, f"delete clusterrole,clusterrolebinding {namespace}", check=False)
     run = model.decode((tmp_path / "run.json").read_bytes())

@@ -77,7 +77,7 @@ def test_the_loss_of_all_pods_is_a_gap_until_new_ones_run(rig: Rig, kubelet: Fak
     series = rig.start()
     for name in rig.running():
         kubelet.kill(name)
-    assert wait_until(lambda: len(rig.pods.recordings()) > probe_pods.POD_COUNT, 30)
+    assert wait_until(lambda: len(rig.pods.clients()) > probe_pods.POD_COUNT, 30)
     rig.finish(series)
     [gap] = series.holes
     assert series.windows == []
@@ -107,7 +107,7 @@ def test_old_pods_are_renewed_and_their_samples_freed(rig: Rig, monkeypatch: pyt
     series = rig.start()
     first = rig.running()
     time.sleep(29)
-    assert max(len(each.samples["web"]) for each in rig.pods.recordings()) < 220
+    assert max(len(each.recording().samples["web"]) for each in rig.pods.clients()) < 220
     assert wait_until(lambda: not first.keys() & rig.running().keys(), 30)
     rig.finish(series)
     assert series.holes == []

@@ -1,0 +1,220 @@
+"""A block that measures what somebody else does to the cluster, for minutes or for days.
+
+    probes → baseline → [the caller's code] → one result for each disruption that was seen
+
+It has none of the steps with which `Block` guards a fault, because it needs only read access and no healthy cluster.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.matrix import Matrix
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.checks.attribution import Disruption, find_disruptions
+from evenkeel.chaos.clients.prober import sample
+from evenkeel.chaos.clients.prober.config import Config
+from evenkeel.chaos.clients.prober.outage import (
+    RESOLUTION_S,
+    SUCCESS_THRESHOLD,
+    Interval,
+    merge_intervals,
+)
+from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.clients.prober.series import Series
+from evenkeel.chaos.clients.probes.client import MAX_LAG_S
+from evenkeel.chaos.clients.probes.probe_pods import ProbePods
+from evenkeel.chaos.experiment.conclusion.disruptions import (
+    POD_SAMPLES_FILE,
+    SAMPLES_FILE,
+    Observation,
+    Subject,
+    period_of,
+    results,
+)
+from evenkeel.chaos.experiment.measuring.baseline import Baseline
+from evenkeel.chaos.history.cluster_history import History, NodeState
+from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.follower import Follower, ReadGap
+from evenkeel.chaos.result import UNKNOWN, Check, Result
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.objects.pod import LabelSelector
+from evenkeel.kube.rest import Rest
+
+MAX_DURATION_S = 30 * 86400.0
+BASELINE_TIMEOUT_S = 15.0
+MAX_LISTED_GAPS = 20
+GAP_CHECK = "not-observed"
+
+
+@dataclass(frozen=True, kw_only=True)
+class ObservationPlan:
+    """What a block observes, and the estimates and the policy with which it is compared."""
+
+    cluster: Cluster
+    profile: Profile
+    matrix: Matrix
+    subjects: Sequence[Subject]
+    selectors: Mapping[str, LabelSelector]  # of the observed Services and their dependencies, by NAMESPACE/NAME
+    sees_nodes: bool
+    detection_s: float  # how long the cluster takes to notice a failed node
+    unprobed: Sequence[str]  # the services that get no request
+    missed: Sequence[str]  # those of them that the user has chosen
+
+
+class ObservedBlock:
+    """One observation. Unless a subject needs probe pods, it sends the API server only GET requests."""
+
+    def __init__(self, plan: ObservationPlan) -> None:
+        self.plan = plan
+        self.disruptions: Sequence[Disruption] = ()
+        self._follower = Follower(Rest.for_cluster(plan.cluster), History(plan.selectors), nodes=plan.sees_nodes)
+        self._prober: Prober | None = None
+        self._pods: ProbePods | None = None
+        self._clients = ExitStack()
+        self._clock = Clock()
+        self._since = self._suspended_s = 0.0
+
+    @contextmanager
+    def opened(self, directory: Path) -> Iterator[None]:
+        """Begin when every probe succeeds, and remove the probe pods at the end. The samples go to `directory`.
+
+        Raises:
+            NotMeasuredError: A probe fails already.
+            ProbeError: The probe pods can't be started.
+            ClusterError: The nodes or pods can't be read.
+            ProberError: The prober did not start.
+        """
+        cluster, subjects = self.plan.cluster, self.plan.subjects
+        with self._clients:
+            self._clients.callback(self._follower.stop)
+            self._follower.start()
+            if inside := [subject.target for subject in subjects if subject.inside]:
+                self._pods = ProbePods(cluster, inside, directory / POD_SAMPLES_FILE, self._nodes)
+                self._clients.callback(self._pods.remove)
+                self._pods.start()
+            if outside := [subject.target for subject in subjects if not subject.inside]:
+                config = Config(targets=outside, samples=str(directory / SAMPLES_FILE), max_duration_s=MAX_DURATION_S)
+                self._prober = self._clients.enter_context(Prober(config))
+            length_s = SUCCESS_THRESHOLD * max(subject.target.interval_s for subject in subjects)
+            slowest_s = length_s + max(subject.target.timeout_s for subject in subjects)
+            pods = list if self._pods is None else self._pods.clients
+            baseline = Baseline(cluster, self._clock, self._prober, pods, max_age_s=MAX_LAG_S + slowest_s)
+            baseline.wait(length_s, BASELINE_TIMEOUT_S + slowest_s)
+            self._since, self._suspended_s = self._clock.now(), sample.suspended_s()
+            yield
+
+    def _nodes(self) -> dict[str, NodeState]:
+        with self._follower.lock:
+            return dict(self._follower.history.nodes)
+
+    def take_news(self) -> list[tuple[str, str]]:
+        """Return the timestamp and a phrase for each change of a node or pod since the previous call or the start."""
+        with self._follower.lock:
+            news = list(self._follower.history.news)
+            self._follower.history.news.clear()
+        return [(self._clock.format_timestamp(at), text) for at, text in news if at > self._since]
+
+    def is_settled(self, since: float) -> bool:
+        """Return whether no followed pod is starting or terminating, and none has changed lately or `since` then."""
+        return self._follower.is_settled(since)
+
+    def conclude(self, checks: Sequence[Check] = ()) -> list[Result]:
+        """Stop, and return the experiments. The last one gets `checks`, and says what was not observed."""
+        period = Interval(self._since, self._clock.now())
+        was_current = self._follower.is_current
+        gaps = self._follower.stop()
+        if self._pods is not None:
+            self._pods.finish(period.end)
+        self._clients.close()
+        history = self._follower.history
+        self.disruptions = find_disruptions(history.episodes, history.losses, self.plan.detection_s)
+        series = [Series(each.target, period.start, self._periods_of(each.row.name)) for each in self.plan.subjects]
+        from_pods = [one for one, subject in zip(series, self.plan.subjects, strict=True) if subject.inside]
+        breaks = [
+            *_read(self._prober, [one for one in series if one not in from_pods], "the prober"),
+            *_read(self._pods, from_pods, "the supervision of the probe pods"),
+        ]
+        if (suspended_s := sample.suspended_s() - self._suspended_s) > RESOLUTION_S:
+            breaks.append(f"this machine was suspended for {suspended_s:.1f} s, and later times are early by as much")
+        for one in series:
+            one.finish(period.end)
+        for one in from_pods:
+            one.holes = [replace(hole, reason="no probe pod observed it") for hole in one.holes]
+        observation = Observation(
+            period=period,
+            subjects=self.plan.subjects,
+            series={one.target.name: one for one in series},
+            disruptions=self.disruptions,
+            rows={row.name: row for row in self.plan.matrix.rows},
+            profile=self.plan.profile,
+            timestamp=self._clock.format_timestamp,
+            checks=[*checks, *self._gap_checks([*breaks, *self._uncovered(from_pods)], gaps, was_current=was_current)],
+            unprobed=self.plan.unprobed,
+            continuous=not breaks,
+        )
+        return results(observation)
+
+    def _uncovered(self, from_pods: Sequence[Series]) -> Iterator[str]:
+        """Yield a sentence if probe pods left gaps. They are lost during disruptions, so even a short one counts."""
+        if holes := merge_intervals(hole for one in from_pods for hole in one.holes):
+            names = join_truncated(sorted({one.target.service for one in from_pods if one.holes}))
+            longest = max(holes, key=lambda hole: hole.length)
+            yield (
+                f"no probe pod observed {names} for {sum(hole.length for hole in holes):.1f} s in all, "
+                f"at the longest for {longest.length:.1f} s from {self._clock.format_timestamp(longest.start)}"
+            )
+
+    def _periods_of(self, service: str) -> list[Interval]:
+        concerning = (each for each in self.disruptions if any(loss.service == service for loss in each.losses))
+        return [period_of(disruption) for disruption in concerning]
+
+    def _gap_checks(self, breaks: Sequence[str], gaps: Sequence[ReadGap], *, was_current: bool) -> Iterator[Check]:
+        """Yield what was not observed. It decides the verdict if it may hide an outage, and not only its cause."""
+        history = self._follower.history
+        hidden_outages = list(breaks)
+        if self.plan.missed:
+            hidden_outages.append(
+                f"no request was sent to {join_truncated(self.plan.missed)}; "
+                "to observe only the services that have probes, name no namespace"
+            )
+        if not was_current:
+            hidden_outages.append("the cluster could not be read at the end, so a disruption may have been going on")
+        elif unsettled := history.unsettled():
+            hidden_outages.append(f"pods of {join_truncated(unsettled)} were still starting or terminating at the end")
+        longest = sorted(gaps, key=lambda gap: -gap.length)[:MAX_LISTED_GAPS]
+        remarks = [
+            f"{gap.reason} for {gap.length:.0f} s from {self._clock.format_timestamp(gap.start)}" for gap in longest
+        ]
+        if len(gaps) > len(longest):
+            remarks.append(f"the cluster could not be read in {len(gaps) - len(longest)} shorter periods")
+        if not self.plan.sees_nodes:
+            remarks.append("this account may not list nodes, so a drain shows only as evictions")
+        for name, ports in {each.row.name: each.other_ports for each in self.plan.subjects if each.other_ports}.items():
+            remarks.append(
+                f"{name} got no request at port {join_truncated([str(port) for port in ports])}; add `probes` for it"
+            )
+        if history.is_full:
+            remarks.append("there were so many changes that the earliest were forgotten")
+        yield from (Check(name=GAP_CHECK, verdict=UNKNOWN, message=message) for message in hidden_outages)
+        for message in remarks:
+            yield Check(name=GAP_CHECK, verdict=UNKNOWN, message=message, affects_verdict=False)
+
+
+def _read(source: Prober | ProbePods | None, series: Sequence[Series], name: str) -> Iterator[str]:
+    """Add the samples of `source` to the series of its targets, and yield the reasons why some may be missing."""
+    if source is None:
+        return
+    if source.ended_early:
+        yield f"{name} ended early: {source.ended_early}"
+    try:
+        for each in sample.stream(source.path):
+            series[each.target].add(each)
+    except (sample.SamplesError, OSError) as error:
+        yield str(error)

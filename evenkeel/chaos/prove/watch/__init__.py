@@ -1,1 +1,0 @@
-"""Measures a disruption that Evenkeel does not cause, with read access to the cluster only."""
