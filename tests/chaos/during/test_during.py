@@ -42,13 +42,13 @@ def during(cluster: Settings, shop: Shop, tmp_path: Path, monkeypatch: pytest.Mo
 
 @pytest.mark.parametrize(("command", "code"), [("true", 0), ("false", 1), ("touch down", 5), ("kill -TERM $PPID", 2)])
 def test_only_a_command_that_succeeds_and_leaves_the_service_up_passes(during: During, command: str, code: int) -> None:
-    Path("evenkeel.yaml").write_text("tiers: {critical: {match: ['*'], max_outage: 60s}}")
+    Path("evenkeel.yaml").write_text("tiers: {critical: {match: ['*/web'], max_outage: 60s}}")
     status, run = during(command)
     assert (status, [each.name for each in run.experiments]) == (code, ["observation"])
 
 
 def test_an_outage_over_its_limit_fails_and_is_attributed(during: During) -> None:
-    Path("evenkeel.yaml").write_text("tiers: {critical: {match: ['*'], max_outage: 0s}}")
+    Path("evenkeel.yaml").write_text("tiers: {critical: {match: ['*/web'], max_outage: 0s}}")
     delete = "$KUBECTL delete --force --wait=false $($KUBECTL get pods -o name | head -1)"
     status, run = during(f"{delete}; touch down; sleep 2; rm down")
     assert (status, [each.name for each in run.experiments if each.verdict == "fail"]) == (1, ["pod-deletion"])
