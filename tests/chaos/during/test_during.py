@@ -3,23 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 from typer.testing import CliRunner
 
 from evenkeel.base.result import model
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import observed_block
 from evenkeel.chaos.history import follower
 from evenkeel.cli import prove
-from tests import programs
 from tests.chaos.prober.servers import http_server, response
 from tests.chaos.test_own_changes import Shop, cluster, shop  # noqa: F401
 
 pytestmark = pytest.mark.integration(waits=True)
 
-During = Callable[[str], tuple[int, model.Run]]
+During = Callable[..., tuple[int, model.Run]]
 
 
 @pytest.fixture
@@ -27,11 +28,11 @@ def during(cluster: Settings, shop: Shop, tmp_path: Path, monkeypatch: pytest.Mo
     """Yield a function that observes a command. Requests fail while the file `down` exists."""
     monkeypatch.setattr(follower, "SETTLE_S", 1.0)
     monkeypatch.chdir(tmp_path)
-    kubectl = programs.kubernetes_binaries() / "kubectl"
-    monkeypatch.setenv("KUBECTL", f"{kubectl} --kubeconfig={cluster.kubeconfig} -n {shop.namespace}")
 
-    def run(command: str) -> tuple[int, model.Run]:
+    def run(command: str, max_outage: str = "60s") -> tuple[int, model.Run]:
+        Path("policy.yaml").write_text(f"tiers: {{standard: {{max_outage: {max_outage}}}}}")
         options = [f"--kubeconfig={cluster.kubeconfig}", f"--app-url=http://127.0.0.1:{port}", "--run-dir=run"]
+        options.append(f"--policy={tmp_path}/policy.yaml")
         result = CliRunner().invoke(prove.app, [shop.app, *options, "--during", command], catch_exceptions=False)
         assert Path("run/run.json").exists(), result.output
         return result.exit_code, model.decode(Path("run/run.json").read_bytes())
@@ -42,15 +43,22 @@ def during(cluster: Settings, shop: Shop, tmp_path: Path, monkeypatch: pytest.Mo
 
 @pytest.mark.parametrize(("command", "code"), [("true", 0), ("false", 1), ("touch down", 5), ("kill -TERM $PPID", 2)])
 def test_only_a_command_that_succeeds_and_leaves_the_service_up_passes(during: During, command: str, code: int) -> None:
-    Path("evenkeel.yaml").write_text("tiers: {critical: {match: ['*/web'], max_outage: 60s}}")
     status, run = during(command)
     assert (status, [each.name for each in run.experiments]) == (code, ["observation"])
 
 
-def test_an_outage_over_its_limit_fails_and_is_attributed(during: During) -> None:
-    Path("evenkeel.yaml").write_text("tiers: {critical: {match: ['*/web'], max_outage: 0s}}")
-    delete = "$KUBECTL delete --force --wait=false $($KUBECTL get pods -o name | head -1)"
-    status, run = during(f"{delete}; touch down; sleep 2; rm down")
+def test_an_outage_over_its_limit_fails_and_is_attributed(during: During, shop: Shop) -> None:  # noqa: F811
+
+    def delete_pod() -> None:
+        assert wait_until(Path("started").exists, 60)
+        try:
+            shop.rest.delete(shop.pods()[0], body={"gracePeriodSeconds": 0})
+        finally:
+            Path("down").touch()
+
+    with ThreadPoolExecutor() as pool:
+        pool.submit(delete_pod)
+        status, run = during("touch started; until [ -e down ]; do sleep 0.1; done; sleep 2; rm down", "0s")
     assert (status, [each.name for each in run.experiments if each.verdict == "fail"]) == (1, ["pod-deletion"])
 
 
