@@ -25,6 +25,7 @@ class Victim(msgspec.Struct, frozen=True):
     replicas: int = 0  # the application's Ready pods that fail with it and must be replaced
     spares_application: bool = False  # a service of a node that runs no Ready pod of the application
     scaled_from: int = 0  # the replicas of a workload before the fault scales it
+    system_size: int = 0  # the members of a leader's system before the fault
     container: str = ""
     owner: str = ""  # the controller of a pod that the fault creates
     addresses: tuple[str, ...] = ()  # the IP address of a server, or the peer URLs of an etcd member

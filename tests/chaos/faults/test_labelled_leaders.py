@@ -14,7 +14,7 @@ from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.labelled_system import TARGET
 from evenkeel.chaos.faults.injection_record import InjectionRecord
-from evenkeel.chaos.faults.systems import stateful
+from evenkeel.chaos.faults.systems import leader_node_failure, stateful
 from evenkeel.chaos.faults.systems.members_kill import MembersKill
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest, resource_path
@@ -102,6 +102,16 @@ def test_one_of_two_databases_is_never_guessed(context: ExperimentContext) -> No
     assert "are leaders (db-1, other-1)" in stateful.why_not_applicable(context)
     context.leader_selector = "cnpg.io/cluster=other,cnpg.io/instanceRole=primary"
     assert stateful.select_leader(context, TARGET).name == "other-1"
+
+
+def test_a_member_whose_pod_is_gone_has_not_returned(context: ExperimentContext) -> None:
+    add_database(context, CNPG, CNPG_PRIMARY)
+    victim = stateful.select_leader(context, TARGET)
+    record = InjectionRecord(fault="F-47", profile=Profile(name="any", recovery_budget_s=0.01), samples={}, injected=0)
+    [whole] = leader_node_failure.check_members_rejoin(context, victim, record)
+    context.rest.delete(resource_path("pods", context.app_namespace, victim.name))
+    [incomplete] = leader_node_failure.check_members_rejoin(context, victim, record)
+    assert (whole.verdict, incomplete.verdict) == ("pass", "fail")
 
 
 def test_stale_label_does_not_hide_a_takeover_but_fails_if_it_stays(context: ExperimentContext) -> None:

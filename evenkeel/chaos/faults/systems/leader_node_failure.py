@@ -43,15 +43,14 @@ def check_members_rejoin(context: ExperimentContext, victim: Victim, record: Inj
     """
     system = stateful.target_system(context)
     limit_s = record.limit("return")
-    pods = system.pods()
     for _ in attempts(limit_s, every_s=0.5):
         pods = system.pods()
-        if all(pod.ready for pod in pods):
+        ready, members = sum(pod.ready for pod in pods), max(len(pods), victim.system_size)
+        if ready == members:
             break
-    ready = sum(pod.ready for pod in pods)
     allowed = f"they had {limit_s:g} s after the cluster was healthy"
-    message = f"{ready} of {len(pods)} members of {system.title} are Ready; {allowed}"
-    return [checked("members-return", ready == len(pods), message)]
+    message = f"{ready} of {members} members of {system.title} are Ready; {allowed}"
+    return [checked("members-return", ready == members, message)]
 
 
 DISRUPTION = Disruption(

@@ -105,12 +105,13 @@ def select_leader(context: ExperimentContext, target: str) -> Victim:
     """
     system = target_system(context)
     leader = system.leader()
-    pod = next((pod for pod in system.pods() if pod.name == leader and pod.ready), None)
+    members = system.pods()
+    pod = next((pod for pod in members if pod.name == leader and pod.ready), None)
     if pod is None:
         raise NoVictimError(
             f"{system.title} is led by {leader!r}, which is not one of its Ready pods; retry when that pod is Ready"
         )
-    return Victim.from_pods(pod, reason=f"leads {system.title}", target=target)
+    return Victim.from_pods(pod, reason=f"leads {system.title}", target=target, system_size=len(members))
 
 
 def require_majority(context: ExperimentContext, victim: Victim) -> list[Refusal]:
