@@ -30,7 +30,8 @@ def settings_from_options(cluster: Cluster, config: pytest.Config) -> Settings:
     from evenkeel.chaos.context.settings import from_options, option_names
 
     option = get_session(config).option
-    return from_options({name: option(name) for name in option_names() & OPTIONS.keys()}).for_cluster(cluster)
+    options = {name: option(name) for name in option_names() & OPTIONS.keys()}
+    return from_options(options | {"start_directory": config.invocation_params.dir}).for_cluster(cluster)
 
 
 def prepare(config: pytest.Config) -> Settings:

@@ -242,6 +242,18 @@ def test_next(): ...
     assert [block["verdict"] for block in experiments()] == ["unknown"]
 
 
+@pytest.mark.parametrize("option", ["", "--policy=evenkeel.yaml"])
+def test_a_test_that_changes_its_directory_keeps_the_policy(run: Run, option: str) -> None:
+    Path("evenkeel.yaml").write_text("stop: {outage_s: 7}")
+    tests = """
+def test_it(chaos, monkeypatch):
+    os.mkdir("chart")
+    monkeypatch.chdir("chart")
+    seen.extend([chaos.context, chaos._settings.load_profile().stop.outage_s])
+"""
+    assert run(tests, f"{ALLOW} {option}").seen == ["fake", 7]
+
+
 def test_without_permission_a_marked_test_runs_once_and_the_summary_says_so(run: Run, api: FakeApi) -> None:
     session = run('pytestmark = pytest.mark.under_fault("pod-kill")\ndef test_it(): seen.append(1)', "-q")
     assert (session.outcomes, session.seen, api.requests) == ({"it": "passed"}, [1], set())

@@ -56,14 +56,14 @@ def _is_policy(file: Path) -> bool:
     return False
 
 
-def find_for_cluster(option: str | Path | None) -> Path | None:
+def find_for_cluster(option: str | Path | None, paths: Sequence[Path] = ()) -> Path | None:
     """Return the policy like `find`. Anybody may have put a file into a checkout, so one that was only found is not
     trusted with the user's machine and credentials.
 
     Raises:
         ProfileError: The file that was found is invalid, or has a key that needs this trust.
     """
-    path = find(option)
+    path = find(option, paths)
     if path is not None and not option:
         profile = load(policy=path)
         if key := next(_privileged_keys(profile), None):

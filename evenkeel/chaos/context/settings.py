@@ -15,6 +15,7 @@ import msgspec
 
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile, measurements, policy_file
+from evenkeel.base.wording import relative_path
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.aim import Aim
 from evenkeel.chaos.context.application import Application
@@ -42,6 +43,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     context_named_by_user: bool = False  # naming the context explicitly permits disrupting it
     profile: str = ""  # EVENKEEL_PROFILE: the built-in one; empty: detected from the cluster
     policy: str = ""  # EVENKEEL_POLICY: a file; empty: evenkeel.yaml, where it is found
+    start_directory: str = "."  # where the policy is looked for, even if a test changes the working directory
     allow_disruption: bool = False  # EVENKEEL_ALLOW_DISRUPTION: without it nothing is changed
     accept_outage: bool = False  # EVENKEEL_ACCEPT_OUTAGE: a fault may hit the last Ready pod of a service
     stop_after_outage: float = 0.0  # EVENKEEL_STOP_AFTER_OUTAGE: seconds; 0 sets no limit
@@ -102,15 +104,21 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             ClusterError: The cluster can't be reached to detect its distribution.
             ProfileError: The requested profile is invalid.
         """
-        profile = _load_profile(
-            self.profile, policy_file.find_for_cluster(self.policy), self.cluster, self.kubeconfig, self.context
-        )
+        policy = policy_file.find_for_cluster(self._located(self.policy), [Path(self.start_directory)])
+        profile = _load_profile(self.profile, policy, Path.cwd(), self.cluster, self.kubeconfig, self.context)
         return measurements.add_to_profile(profile.for_namespace(self.namespace), self.dependencies_path)
 
     @property
     def dependencies_path(self) -> Path:
         """The file with the measured dependencies, which need not exist yet."""
-        return measurements.locate(self.dependencies_file, policy_file.find(self.policy))
+        start = [Path(self._located("."))]
+        policy = policy_file.find(self._located(self.policy), start)
+        return measurements.locate(self._located(self.dependencies_file), policy, start)
+
+    def _located(self, option: str) -> str:
+        """Return the path that an option names, as seen from the working directory."""
+        is_relative = option and not Path(option).is_absolute()
+        return relative_path(str(Path(self.start_directory, option))) if is_relative else option
 
     def read_snapshot(self) -> Snapshot:
         """Read the cluster's objects as they are now, without evidence such as etcd's status.
@@ -132,7 +140,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         cluster = clusters.open_cluster(self.cluster, self.kubeconfig, self.context)
         cluster.confined_to = _select_namespace(self.namespace, self.cluster, self.kubeconfig, self.context)
         if self.policy:  # only a named policy has `nodes`, so this needs no detection and works while the API is down
-            cluster.configure_node_access(profiles.load(policy=Path(self.policy)).nodes)
+            cluster.configure_node_access(profiles.load(policy=Path(self._located(self.policy))).nodes)
         return cluster
 
     def samples_directory(self) -> Path:
@@ -150,7 +158,9 @@ def _select_namespace(requested: str, provider: str, kubeconfig: str, context: s
 
 
 @cache
-def _load_profile(requested: str, policy: Path | None, provider: str, kubeconfig: str, context: str) -> Profile:
+def _load_profile(
+    requested: str, policy: Path | None, relative_to: Path, provider: str, kubeconfig: str, context: str
+) -> Profile:
     """Cached, so that all experiments of a process have the same limits."""
     if requested or provider != clusters.BY_KUBECONFIG:
         return detection.select_profile(requested, {"provider": provider}, policy)
@@ -161,7 +171,7 @@ def _load_profile(requested: str, policy: Path | None, provider: str, kubeconfig
 def option_names() -> set[str]:
     """Return the names of the options that `from_options` accepts."""
     derived = {*_FIELDS_BY_OPTION.values(), "context_named_by_user", "policy_traffic", "must_survive", "max_outage_s"}
-    return set(Settings.__struct_fields__) - derived - {"on"} | set(_FIELDS_BY_OPTION)
+    return set(Settings.__struct_fields__) - derived - {"on", "start_directory"} | set(_FIELDS_BY_OPTION)
 
 
 def from_options(options: Mapping[str, Any]) -> Settings:
