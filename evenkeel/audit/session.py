@@ -81,7 +81,9 @@ class AuditSession:
         except (InputError, OSError, ValueError) as error:
             raise pytest.UsageError(one_line(str(error))) from error
         if self.choice is None and self.option("allow_disruption"):
-            raise pytest.UsageError("--allow-disruption needs a cluster: --cluster=lab or --kubeconfig=FILE")
+            raise pytest.UsageError(
+                "--allow-disruption needs a cluster: --context=NAME, --cluster=lab or --kubeconfig=FILE"
+            )
 
     def check_target(self) -> None:
         """Raise `pytest.UsageError` if a conftest file, a fixture or a test has made the target ambiguous."""

@@ -98,7 +98,8 @@ class Chaos:
         cluster. The test fails if the fault is refused or not proven, if a stop condition triggers, or if the cluster
         does not become healthy. An outage does not fail it: measure that with a client, and assert on it.
 
-        The block of a rollout lasts at least until that has finished.
+        The block of a rollout lasts at least until that has finished. Its rollback is a second rollout. Every block
+        ends only when the pods that it has replaced have shut down.
 
         Blocks nest. Their blast radii are combined, and the outer one waits for the health of what both have hit.
 
@@ -212,7 +213,7 @@ class Chaos:
 
         Args:
             call: A plain or async function. It fails by raising an exception, or by returning False, an HTTP response
-                with a status of 400 or more, or a process that has failed. Any other value is a success.
+                with a status of 400 or more, an exception, or a failed `CompletedProcess`. Any other value succeeds.
             rate: The calls a second. There are fewer while a call takes longer than the interval.
             timeout_s: The seconds after which a call has failed, whether or not it returns.
             name: Its name in messages and reports. The default is the function's.
@@ -229,11 +230,13 @@ class Chaos:
         """Write consecutive numbers during a `with` statement, as a `client` that also finds lost and duplicated ones.
 
         The first number is random and fits a signed 32-bit column, so rows that other tests have left don't matter.
+        To test a crash, use `container-kill`: after `pod-kill`, a program still gets SIGTERM and can save its data.
 
         Args:
             write: Stores the number that it gets. If it succeeds, the write is acknowledged.
             read_back: Returns every stored number once for each copy, as integers, texts or rows of one column. It is
                 called when `lost` or `duplicated` is read, and again for 5 seconds while it fails or a write is absent.
+                Only the replica that it reads is checked.
             rate: The writes a second.
             timeout_s: The seconds after which a write has failed. It may still be stored.
 

@@ -96,8 +96,8 @@ class FaultBlock:
         # Without a step that has a time, nothing shows that the recovery came before this call.
         seen = self.times.injection_finished if any(step.poller for step in steps) else run.clock.now()
         if missing or not run.recovered or (within_s is not None and seen > deadline):
-            detail = f"; not seen in time: {'; '.join(missing)}" if missing else ""
-            pytest.fail(f"no recovery from {self} within {timeout_s:g} s{detail}")
+            awaited = "; ".join(missing) or "Kubernetes' reaction, such as a failed probe or a finished rollout"
+            pytest.fail(f"no recovery from {self} within {timeout_s:g} s; not seen in time: {awaited}")
 
     def stop(self) -> None:
         """Roll the fault back and wait for a healthy cluster now, instead of at the end of the block."""

@@ -93,12 +93,13 @@ def cluster_lines(changes: Iterable[Change]) -> list[Line]:
 
 def _steps(run: ExperimentRun) -> list[Line]:
     name, times, victim = run.experiment.name, run.times, run.victim
+    over = times.effects_ended if times.effects_ended < NEVER else times.healthy
     steps = [
         (times.injected, f"{name} begins: {victim.kind} {victim.name}".rstrip(": ")),
         (NEVER if run.trigger is None else run.trigger.at, f"{name} meets a stop condition"),
         (NEVER if run.injection.journal_entry is None else times.rollback_finished, f"{name} is rolled back"),
-        (times.healthy, f"{name} is over" + ("" if run.is_nested else ", and the cluster is healthy")),
-        (times.proven, f"{name} is proven"),
+        (over, f"{name} is over" + ("" if run.is_nested else ", and the cluster is healthy")),
+        (times.proven if run.fault.is_injected else NEVER, f"{name} is proven"),
     ]
     return [Line(at, "fault", text) for at, text in steps if at < NEVER]
 

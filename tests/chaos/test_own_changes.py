@@ -364,6 +364,21 @@ def test_an_observed_change_lasts_until_its_rollout_ends(shop: Shop, chaos: Chao
     assert max(losses) < change.times.rollback_started - change.times.injected
 
 
+@pytest.mark.parametrize(("deleted", "verdict"), [("before", "pass"), ("within", "unknown"), ("and gone", "pass")])
+def test_a_block_waits_for_the_pods_that_shut_down_because_of_it(
+    shop: Shop, chaos: Chaos, result: Callable[[], Any], monkeypatch: pytest.MonkeyPatch, deleted: str, verdict: str
+) -> None:
+    monkeypatch.setattr(Patch, "timing", Timing(settle_s=0, healthy_within_s=30 if deleted == "and gone" else 1))
+    old = shop.create("pods", "old", metadata={"name": "old", "labels": LABELS}, spec={**CONTAINERS, "nodeName": "a"})
+    if deleted == "before":
+        shop.rest.delete(old)
+    with suppress(Failed), chaos.patched(f"deploy/{shop.app}", {"metadata": {"labels": {"a": "b"}}}):
+        shop.rest.delete(old)
+        if deleted == "and gone":
+            threading.Timer(2, lambda: shop.rest.delete(old, body={"gracePeriodSeconds": 0})).start()
+    assert (result()["verdict"], old in shop.pods()) == (verdict, deleted != "and gone")
+
+
 def test_pods_that_the_test_replaces_are_a_change(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:
     with chaos.observe(app=shop.app):
         shop.roll_out()

@@ -144,6 +144,13 @@ class ExperimentContext(msgspec.Struct):
         except RestError as error:
             return [str(error)]
 
+    def terminating_pods(self) -> list[Pod]:
+        """Return the applications' pods that are shutting down, except on others' lost nodes. Raises `RestError`."""
+        lost_nodes = self.other_faults.nodes if self.other_faults else frozenset()
+        applications = dict.fromkeys([*self.applications, *self.awaited_applications])
+        pods = [pod for app in applications for pod in self.about(app).app_pods()]
+        return [pod for pod in pods if pod.metadata.deletion_timestamp and pod.spec.node_name not in lost_nodes]
+
     def ready_count(self, app: Application) -> int:
         """Return the number of the application's Ready pods that no other fault has hit. Raises `RestError`."""
         return self._ready_count(app, application.workload(self.rest, app))

@@ -36,6 +36,7 @@ class Injection(msgspec.Struct):
     blast_radius: list[str] = []  # the accepted outages
     hit: list[str] | None = None  # as in the result
     victim_nodes: VictimNodes = msgspec.field(default_factory=VictimNodes)
+    already_terminating: frozenset[str] = frozenset()  # the UIDs of pods whose shutdown is no effect of the fault
     before: Evidence = {}
     after: Evidence = {}
     journal_entry: int | None = None

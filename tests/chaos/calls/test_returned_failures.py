@@ -25,6 +25,11 @@ def test_a_process_that_has_failed_does_not_satisfy_eventually() -> None:
     assert eventually(lambda: subprocess.run([next(programs)], check=False), within_s=30).returncode == 0
 
 
+def test_a_returned_exception_does_not_satisfy_eventually() -> None:
+    results = iter([OSError(), "served"])
+    assert eventually(lambda: next(results), within_s=30) == "served"
+
+
 def test_the_arguments_of_a_failed_process_are_not_shown() -> None:
     with pytest.raises(pytest.fail.Exception, match="CalledProcessError") as failure:
         eventually(lambda: subprocess.run(["false", "-a", "hunter2"], check=True), within_s=2)

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Iterator
+from itertools import cycle
 from typing import Any
 
 import pytest
@@ -62,8 +63,15 @@ def test_the_read_back_is_retried_after_an_error_and_a_stale_result(
 ) -> None:
     monkeypatch.setattr("evenkeel.chaos.clients.functions.read_back.RETRY_S", 30.0)
     rows: list[int] = []
-    results = iter([None, [], rows])
-    assert written(chaos, rows.append, lambda: next(results)).lost == []
+    results: Iterator[list[int] | None] = iter([None, []])
+    assert written(chaos, rows.append, lambda: next(results, rows)).lost == []
+
+
+def test_a_complete_replica_does_not_hide_one_that_lacks_a_write(chaos: Chaos, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("evenkeel.chaos.clients.functions.read_back.RETRY_S", 1.0)
+    rows: list[int] = []
+    missing = cycle([1, 0, 0])
+    assert written(chaos, rows.append, lambda: rows[next(missing) :]).lost == rows[:1]
 
 
 @pytest.mark.parametrize("result", [None, "1\n2\n", [{"id": 1}], []])

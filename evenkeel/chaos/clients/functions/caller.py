@@ -39,7 +39,9 @@ def describe(error: BaseException) -> str:
 
 
 def failure_in(value: object) -> str:
-    """Return the failure that a returned HTTP response or process reports without raising, or an empty string."""
+    """Return the failure that a returned HTTP response, process or exception reports, or an empty string."""
+    if isinstance(value, BaseException):
+        return describe(value)
     if isinstance(code := getattr(value, "returncode", None), int) and code:
         return f"exit code {code}"
     if hasattr(value, "headers"):

@@ -9,7 +9,6 @@ from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Sequen
 from contextlib import closing
 from typing import Any
 
-from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.figures import NotMeasuredError
 from evenkeel.chaos.clients.functions.caller import Caller, describe
 from evenkeel.chaos.history.calls import Call
@@ -20,6 +19,7 @@ ReadBack = Callable[[], Iterable[Any] | AsyncIterable[Any] | Awaitable[Iterable[
 RETRY_S = 5.0  # for a connection that the fault has broken, or a replica that is behind
 POLL_S = 0.5
 MIN_TIMEOUT_S = 60.0
+CONFIRMATIONS = 10  # complete reads in a row outweigh an incomplete one, which may be another replica's
 
 
 def first_number() -> int:
@@ -39,19 +39,25 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
         raise NotMeasuredError(NONE_ACKNOWLEDGED)
     timeout_s = max(timeout_s, MIN_TIMEOUT_S)
     found, problem = None, ""
+    complete_reads = 0
+    deadline = time.monotonic() + RETRY_S
     with closing(Caller()) as caller:
-        for _ in attempts(RETRY_S, POLL_S):
+        while True:
             attempt = caller.start(lambda: _numbers(read_back()))
             if not attempt.ends_by(time.monotonic() + timeout_s):
                 problem = f"no response within {timeout_s:g} s"
                 break
             if attempt.error is not None:
                 problem = describe(attempt.error)
+            elif (read := anomalies(acknowledged, [each for each in attempt.value if each in numbers]))[LOST]:
+                found, complete_reads = read, 0
+            elif found is None or (complete_reads := complete_reads + 1) == CONFIRMATIONS:
+                return read
+            else:
                 continue
-            stored: list[int] = [number for number in attempt.value if number in numbers]
-            found = anomalies(acknowledged, stored)
-            if not found[LOST]:
+            if time.monotonic() >= deadline:
                 break
+            time.sleep(POLL_S)
     if found is None:
         raise NotMeasuredError(f"read_back fails ({problem}); it must work at the time when the figure is read")
     return found

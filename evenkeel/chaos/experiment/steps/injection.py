@@ -108,6 +108,7 @@ def read_evidence(run: ExperimentRun) -> None:
         )
     if run.is_nested:
         run.context.ready_before = {app: run.context.ready_count(app) for app in run.context.applications}
+    run.injection.already_terminating = frozenset(pod.metadata.uid for pod in run.context.terminating_pods())
     run.injection.before = dict(fault.evidence(run.context, victim))
 
 

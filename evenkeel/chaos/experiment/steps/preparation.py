@@ -9,9 +9,17 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.model import NEEDS_CLUSTER
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.probes import client
 from evenkeel.chaos.context.aim import NamedNode, NamedWorkloads, NamedZone
-from evenkeel.chaos.context.application import NAME_FORMATS, Application, exists, fault_permissions, resolve
+from evenkeel.chaos.context.application import (
+    CONTROLLER_REVISION_KINDS,
+    NAME_FORMATS,
+    Application,
+    exists,
+    fault_permissions,
+    resolve,
+)
 from evenkeel.chaos.context.edges import NamedEdge
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
@@ -235,6 +243,10 @@ def _missing_application(rest: Rest, app: Application) -> list[preflight.Refusal
     if exists(rest, app):
         return []
     advice = f"name the application to probe with --app: {NAME_FORMATS}"
+    for kind in CONTROLLER_REVISION_KINDS:
+        with suppress(RestError):
+            if exists(rest, replace(app, kind=kind)):
+                advice = f"write {kind.lower()}/{app.namespace}/{app.name} for the {kind} of that name"
     return [preflight.Refusal(str(app), "does not exist", advice)]
 
 
@@ -254,10 +266,15 @@ def start_watchdog(run: ExperimentRun) -> None:
             cluster.connect_nodes([])  # fails before the injection if a policy rejects privileged pods
     except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:
         raise NotStartedError(str(error)) from error
-    if not run.is_nested and (problems := run.context.health_problems()):
-        raise NotStartedError(
-            f"the cluster is not healthy: {'; '.join(problems)}; repair it before running experiments"
-        )
+    if not run.is_nested:
+        _require_health(run)
+
+
+def _require_health(run: ExperimentRun) -> None:
+    for _ in attempts(run.experiment.preflight_timeout_s, every_s=1.0):  # readiness may flap after an earlier fault
+        if not (problems := run.context.health_problems()):
+            return
+    raise NotStartedError(f"the cluster is not healthy: {'; '.join(problems)}; repair it before running experiments")
 
 
 def application_url(cluster: Cluster) -> str:

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 
 from evenkeel.base import progress
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.experiment.steps.injection import refresh_evidence
@@ -181,6 +182,7 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
         if settled and run.clock.now() - clients.last_api_failure() >= experiment.reports_s:
             run.times.healthy = healthy_since
             run.checks += run.injection.victim_nodes.checks()
+            _await_shutdowns(run)
             return ""
         if not settled and run.clock.now() - healthy_since > (experiment.respond_within_s or NEVER):
             timeout_s = run.clock.now() - started
@@ -189,3 +191,22 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
             break
     problems = problems or ["probes still fail"]
     return f"timed out after {timeout_s:.0f} s waiting for a healthy cluster: {'; '.join(problems)}"
+
+
+def _await_shutdowns(run: ExperimentRun) -> None:
+    """Wait until replaced pods are gone. Controllers no longer count them, but their exit can still cut requests."""
+    timeout_s = run.experiment.healthy_within_s
+    problem = ""
+    for _ in attempts(timeout_s, HEALTH_POLL_S):
+        try:
+            pods = run.context.terminating_pods()
+        except ClusterError as error:
+            problem = str(error)
+            continue
+        names = [pod.name for pod in pods if pod.metadata.uid not in run.injection.already_terminating]
+        if not names or run.is_ending_early:
+            return
+        if not problem:
+            progress.report(f"waiting for terminating pods, for up to {timeout_s:.0f} s")
+        problem = f"{join_truncated(names)} still terminating; wait for that within the block, or shorten the shutdown"
+    run.problems.append(f"the shutdown of the replaced pods was not seen within {timeout_s:.0f} s: {problem}")

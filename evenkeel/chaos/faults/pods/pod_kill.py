@@ -50,7 +50,7 @@ class PodKill(Fault):
     id = "F-01"
     title = "kill a pod"
     targets = {
-        KILL_TARGET: "without a grace period, as in a crash",
+        KILL_TARGET: "without a grace period; it still gets SIGTERM, so test a crash with container-kill",
         pod_deletion.GRACEFUL_DELETE_TARGET: "with its own grace period",
     }
     application_targets = tuple(targets)
