@@ -31,7 +31,7 @@ class FakeRun:
         self.late = late
         self.failed = failed
         self.clock = SimpleNamespace(now=lambda: self.time)
-        self.context = SimpleNamespace(health_problems=self._health_problems)
+        self.context = SimpleNamespace(health_problems=self._health_problems, terminating_pods=list)
         self.prober: Any = SimpleNamespace(recording=self._recording, ended_early="")
         self.experiment = Experiment(fault="F-01", target="kill", healthy_within_s=60.0)
         self.times = FaultTimes()
