@@ -68,6 +68,14 @@ def test_failed_requests_are_counted_by_status() -> None:
     assert sum(s.statuses.get(503, 0) for s in stats) == sum(s.failed for s in stats) > 0
 
 
+def test_a_request_whose_connection_is_closed_is_not_sent_again() -> None:
+    with LocalServer() as server:
+        server.mode = "close"
+        locust = RunningTraffic(Traffic(host=server.url.rstrip("/"), peak=20, hold=1))
+        locust.wait()
+    assert sum_stats(locust.seconds()).failed == server.connections > 0
+
+
 @pytest.mark.rerun_if_cpu_starved(reason="asserts the number of requests that Locust sends in 3 s")
 @pytest.mark.parametrize("max_pending", [100, 1])
 def test_a_service_that_hangs_is_offered_the_whole_load_and_all_of_it_fails(max_pending: int) -> None:
