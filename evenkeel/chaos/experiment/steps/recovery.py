@@ -198,13 +198,15 @@ def _await_shutdowns(run: ExperimentRun) -> None:
     timeout_s = run.experiment.healthy_within_s
     problem = ""
     for _ in attempts(timeout_s, HEALTH_POLL_S):
+        if run.is_ending_early:
+            return
         try:
             pods = run.context.terminating_pods()
         except ClusterError as error:
             problem = str(error)
             continue
         names = [pod.name for pod in pods if pod.metadata.uid not in run.injection.already_terminating]
-        if not names or run.is_ending_early:
+        if not names:
             return
         if not problem:
             progress.report(f"waiting for terminating pods, for up to {timeout_s:.0f} s")
