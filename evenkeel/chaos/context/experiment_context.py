@@ -58,6 +58,11 @@ class ExperimentContext(msgspec.Struct):
     def app_name(self) -> str:
         return self.applications[0].name if self.applications else ""
 
+    @property
+    def all_applications(self) -> list[Application]:
+        """The block's own applications, and those that it awaits for inner blocks."""
+        return list(dict.fromkeys([*self.applications, *self.awaited_applications]))
+
     def about(self, app: Application) -> ExperimentContext:
         """Return a copy whose only application is `app`."""
         return msgspec.structs.replace(self, applications=[app])
@@ -139,16 +144,14 @@ class ExperimentContext(msgspec.Struct):
         try:
             unhealthy = [] if self.cluster.confined_to else require_healthy(self.unaffected_state())
             problems = [f"{refusal.object} {refusal.observed}" for refusal in unhealthy]
-            applications = dict.fromkeys([*self.applications, *self.awaited_applications])
-            return problems + [problem for app in applications for problem in self._application_problems(app)]
+            return problems + [problem for app in self.all_applications for problem in self._application_problems(app)]
         except RestError as error:
             return [str(error)]
 
     def terminating_pods(self) -> list[Pod]:
-        """Return the applications' pods that are shutting down, except on others' lost nodes. Raises `RestError`."""
+        """Return the applications' terminating pods, except on nodes that other faults hit. Raises `RestError`."""
         lost_nodes = self.other_faults.nodes if self.other_faults else frozenset()
-        applications = dict.fromkeys([*self.applications, *self.awaited_applications])
-        pods = [pod for app in applications for pod in self.about(app).app_pods()]
+        pods = [pod for app in self.all_applications for pod in self.about(app).app_pods()]
         return [pod for pod in pods if pod.metadata.deletion_timestamp and pod.spec.node_name not in lost_nodes]
 
     def ready_count(self, app: Application) -> int:

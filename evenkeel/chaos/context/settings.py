@@ -161,7 +161,7 @@ def _select_namespace(requested: str, provider: str, kubeconfig: str, context: s
 def _load_profile(
     requested: str, policy: Path | None, relative_to: Path, provider: str, kubeconfig: str, context: str
 ) -> Profile:
-    """Cached, so that all experiments of a process have the same limits."""
+    """Cached, so that all experiments of a process have the same limits. `relative_to` is only a part of the key."""
     if requested or provider != clusters.BY_KUBECONFIG:
         return detection.select_profile(requested, {"provider": provider}, policy)
     cluster = clusters.open_cluster(provider, kubeconfig, context)

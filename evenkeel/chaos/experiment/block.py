@@ -344,7 +344,7 @@ class Block:
         context.other_faults = _faults_of([block.run for block in in_place])
         self._wait_healthy()
         runs = [self.run, *self._inner_runs]
-        applications = [*context.applications, *context.awaited_applications]
+        applications = context.all_applications
         if self.run.times.healthy < NEVER and not any(map(context.is_hit_by_others, applications)):
             for run in runs:
                 run.times.effects_ended = run.clock.now()

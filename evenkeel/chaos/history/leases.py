@@ -123,7 +123,7 @@ class ElectionPoller:
         return self._read_stored_history(last, current)
 
     def _read_stored_history(self, last: Election, current: Election) -> list[Election]:
-        """Return the same from etcd, which keeps them for minutes. A watch sees nothing before its API server's start.
+        """Return the versions between two polls from etcd. Unlike a watch, this works after an API server restart.
 
         Source: Kubernetes documentation, "API Concepts", on `resourceVersionMatch=Exact`.
         """

@@ -185,7 +185,7 @@ def complete_result(
 
 
 def _create_context(run: ExperimentRun, settings: Settings, variant: str) -> LoadContext:
-    """Return a load context with a namespace that the block removes. The user's own service needs none."""
+    """Return the load context. Unless the user's own service is tested, create a temporary namespace for it."""
     namespace = f"{NAMESPACE_PREFIX}{secrets.token_hex(3)}"
     base_directory = Path(settings.run_directory) if settings.run_directory else state_directory()
     directory = base_directory.absolute() / "loads" / namespace

@@ -246,7 +246,7 @@ def _missing_application(rest: Rest, app: Application) -> list[preflight.Refusal
     for kind in CONTROLLER_REVISION_KINDS:
         with suppress(RestError):
             if exists(rest, replace(app, kind=kind)):
-                advice = f"write {kind.lower()}/{app.namespace}/{app.name} for the {kind} of that name"
+                advice = f"a {kind} has that name; to test it, write {kind.lower()}/{app.namespace}/{app.name}"
     return [preflight.Refusal(str(app), "does not exist", advice)]
 
 
