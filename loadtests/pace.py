@@ -17,6 +17,7 @@ from locust import FastHttpUser, events
 from locust.runners import MasterRunner
 
 from loadtests.option import option
+from loadtests.run_locustfile import limit_retries
 
 option("--per-user", 5.0, "tasks per second of each user")
 option("--max-pending", 100, "unfinished tasks of each user; a task that is due beyond these counts as failed")
@@ -44,7 +45,7 @@ class PacedUser(FastHttpUser):
         if not self.options.reuse:
             type(self).default_headers = {"Connection": "close"}
         super().__init__(environment)
-        _limit_retries(self, 1 if self.options.reuse else 0)  # the server may have closed an idle connection
+        limit_retries(1 if self.options.reuse else 0)  # the server may have closed an idle connection
         self.tasks = [partial(PacedUser._start_task, task=task) for task in self.tasks]
         self._pending = Pool(self.options.max_pending)
         self._interval_s = 1.0 / self.options.per_user
@@ -70,15 +71,6 @@ class PacedUser(FastHttpUser):
             exception=NotSentError(f"{self.options.max_pending} earlier request(s) of this user had no response yet"),
             context={},
         )
-
-
-def _limit_retries(user: FastHttpUser, retries: int) -> None:
-    """Limit how often a request is sent again when its connection is closed without a response.
-
-    geventhttpclient does that silently, once more than its pool's size, which hides seconds of an outage. It has no
-    option for it, and reads the size for nothing else once the pool exists.
-    """
-    user.client.client.clientpool.get_client(user.host)._connection_pool.size = retries - 1
 
 
 @events.quitting.add_listener

@@ -89,6 +89,17 @@ def is_sleeping(greenlet: Any) -> bool:
     return False
 
 
+def limit_retries(retries: int) -> None:
+    """Limit how often every `FastHttpUser` sends a request again whose connection is closed without a response.
+
+    geventhttpclient does that silently, once more than its pool's size, which hides seconds of an outage. It has no
+    option for it, and reads that attribute for nothing else. A connection that was closed while idle needs no retry.
+    """
+    from geventhttpclient.connectionpool import ConnectionPool
+
+    ConnectionPool.size = property(lambda _: retries - 1, lambda *_: None)  # type: ignore[assignment]
+
+
 class Recorder:
     """Records finished requests as Locust reports them, and unfinished ones, about which Locust says nothing."""
 
@@ -219,6 +230,7 @@ def run(environment: Any, config: dict[str, Any], write: Callable[..., None]) ->
     from locust.clients import HttpSession
     from locust.contrib.fasthttp import FastHttpSession
 
+    limit_retries(0)  # as for `HttpUser`
     recorder = Recorder(write, environment, config["locustfile"])
     recorder.watch_session(HttpSession)
     recorder.watch_session(FastHttpSession)

@@ -19,6 +19,7 @@ from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Check
+from evenkeel.kube.rest import RestError
 
 KINDS = {"api-write": "api-write", "app": "app"}
 
@@ -77,3 +78,18 @@ def test_health_status_is_trusted_only_after_kubelets_could_report(
     probes = ProbeStatus(cast("ExperimentRun", run), Measurement(prober=run.prober))
     recovery.wait_healthy(probes.run, probes)
     assert run.times.healthy == pytest.approx(healthy, abs=2 * recovery.POLL_S)
+
+
+def test_a_stop_condition_ends_the_wait_for_shutdowns_while_the_api_fails(monkeypatch: pytest.MonkeyPatch) -> None:
+    run = FakeRun(late=(0.0, 0.0), failed={})
+
+    def fail_and_stop() -> None:
+        run.is_ending_early = True
+        raise RestError("connection refused")
+
+    run.context.terminating_pods = fail_and_stop
+    monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda context: False)
+    monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=run.clock.now, sleep=run.sleep))
+    clients = recovery.Clients(cast("ExperimentRun", run))
+    recovery.wait_healthy(clients.run, clients)
+    assert (run.is_ending_early, run.problems) == (True, [])

@@ -33,6 +33,7 @@ class Shop(ThreadingHTTPServer):
         self.requests = 0
         self.failing = "none"  # a prefix of the paths that return 503
         self.hangs: list[str] = []  # each entry makes one request for that path hang
+        self.drops: list[str] = []  # each entry closes the connection of one request for that path
         self.closing = threading.Event()
 
 
@@ -44,6 +45,9 @@ class _Handler(BaseHTTPRequestHandler):
         with suppress(ValueError):
             self.server.hangs.remove(self.path)
             self.server.closing.wait()
+        with suppress(ValueError):
+            self.server.drops.remove(self.path)
+            return
         with suppress(OSError):
             self.send_response(503 if self.path.startswith(self.server.failing) else 200)
             self.send_header("Content-Length", "0")

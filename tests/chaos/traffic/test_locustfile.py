@@ -121,6 +121,12 @@ def test_a_request_that_never_ends_fails_under_its_name(shop: Shop, tmp_path: Pa
     assert targets[CHECKOUT].reason == "1 × no response within 1.5 s"
 
 
+@pytest.mark.parametrize("base", ["HttpUser", "FastHttpUser"])
+def test_a_request_whose_connection_is_closed_fails(shop: Shop, tmp_path: Path, base: str) -> None:
+    targets, _ = disrupt(write_locustfile(tmp_path, base=base), shop, lambda: shop.drops.extend(["/pay"] * 4))
+    assert targets[CHECKOUT].failed > 0
+
+
 def test_a_user_that_hangs_in_another_client_prevents_a_pass(shop: Shop, tmp_path: Path) -> None:
     file = write_locustfile(tmp_path, with_task("import requests", "requests.get(self.host + '/other')"))
     targets, check = disrupt(file, shop, lambda: shop.hangs.append("/other"))
