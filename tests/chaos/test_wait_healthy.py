@@ -37,6 +37,7 @@ class FakeRun:
         self.experiment = Experiment(fault="F-01", target="kill", healthy_within_s=60.0)
         self.times = FaultTimes()
         self.is_ending_early = False
+        self.tests_control_plane = False
         self.fault = fault("F-01")
         self.victim = NO_VICTIM
         self.injection = Injection()
