@@ -13,6 +13,7 @@ from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.kube.clusters.cluster import Capability, ClusterError
+from evenkeel.kube.objects.pod import Pod
 
 # Every runtime puts the container id into the cgroup path of its processes, with either cgroup version. The script runs
 # on the node, because a process cannot kill PID 1 of its own PID namespace.
@@ -25,6 +26,13 @@ done
 """
 
 
+def default_container(pod: Pod) -> str:
+    """Return the name of the container that kubectl uses. The statuses don't show it: they are sorted by name."""
+    names = [container.name for container in pod.spec.containers or ()]
+    annotated = (pod.metadata.annotations or {}).get("kubectl.kubernetes.io/default-container", "")
+    return annotated if annotated in names else names[0]
+
+
 class ContainerKill(Fault):
     """A container of the application is killed.
 
@@ -33,7 +41,7 @@ class ContainerKill(Fault):
 
     id = "F-02"
     title = "kill a container"
-    targets = {"any": "the first container of the application's Ready pod with the fewest restarts"}
+    targets = {"any": "the default container, as for kubectl, of the application's Ready pod with the fewest restarts"}
     application_targets = tuple(targets)
     aims = (NamedPod,)
     requirements = Requirements(
@@ -55,11 +63,11 @@ class ContainerKill(Fault):
         """
         ready = app_pods.ready_pods(context, sort_key=lambda pod: (pod.restarts, pod.name))
         pod = ready[0]
-        containers = pod.status.container_statuses
-        if not containers or not containers[0].container_id:
-            raise NoVictimError(f"pod {pod.namespace}/{pod.name} reports no running container; wait for its kubelet")
-        reason = f"container {containers[0].name}, {pod.restarts} restart(s) before, one of {len(ready)} Ready"
-        return Victim.from_pods(pod, reason=reason, container=containers[0].name)
+        name = default_container(pod)
+        if not any(status.name == name and status.container_id for status in pod.status.container_statuses or ()):
+            raise NoVictimError(f"pod {pod.namespace}/{pod.name} reports no container {name}; wait for its kubelet")
+        reason = f"container {name}, {pod.restarts} restart(s) before, one of {len(ready)} Ready"
+        return Victim.from_pods(pod, reason=reason, container=name)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         container_id = restarts.container_status(context, victim).container_id.rpartition("/")[2]
