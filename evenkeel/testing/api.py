@@ -31,6 +31,7 @@ from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.experiment import Experiment as Definition
 from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
@@ -68,6 +69,7 @@ class Chaos:
         self._before_fault = before_fault
         self._clients: list[Client] = []  # also those whose blocks have ended
         self._records: list[BlockRecord] = []
+        self._faults: list[FaultTimes] = []
         self._with_check = WithCheck()
         self._metrics = Metrics(settings)
 
@@ -136,7 +138,8 @@ class Chaos:
         gone. The rollback restores only the fields that the patch changed. Until then, their values are in a private
         file in the state directory. The test fails if the patch changes nothing, if the API server ignores a part of
         it, or if something else reverts it. Disruption budgets don't limit a patch. A new template reaches the pods
-        as the workload's update strategy says, and the test fails if it reaches none.
+        as the workload's update strategy says, and the test fails if it reaches none. No pod is restarted to read a
+        patched ConfigMap or Secret: nest a `rolling-update` for that.
 
         The object must be cluster-scoped, a workload, or in the namespace of `app` or one of `disruption.namespaces`.
         The blast radius is computed for a workload's replicas and template, a Service's selector, a budget's limits, a
@@ -191,13 +194,14 @@ class Chaos:
     def _recording(self, block: Block) -> Iterator[None]:
         record = BlockRecord(block.run)
         self._records.append(record)
+        self._faults.append(block.run.times)
         try:
             yield
         finally:
             record.close(result_of(block), self._request.node, self._clients)
 
     def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
-        return self._with_check.expect(f"client {client.name}", running(client, self._clients))
+        return self._with_check.expect(f"client {client.name}", running(client, self._clients, self._faults))
 
     def client(
         self, call: Callable[[], object], *, rate: float = 10, timeout_s: float = 5, name: str | None = None
@@ -205,7 +209,8 @@ class Chaos:
         """Call a function again and again during a `with` statement, and record what it experiences.
 
         The block begins after the first success, and the test fails if there is none. Within a fault's block, it
-        begins after the first call, which may fail: assert on `errors` that it does so for the right reason.
+        begins after the first call, which may fail: assert on `errors` that it does so for the right reason. It then
+        misses the fault's beginning, so it is refused within a kill, a rollout or a drain that has not recovered.
 
         Calls don't overlap, so one connection can serve them all. The exception is a plain function that exceeds
         `timeout_s`: it is left behind in its thread while the calls go on. An async one is cancelled. All async
@@ -213,7 +218,8 @@ class Chaos:
 
         Args:
             call: A plain or async function. It fails by raising an exception, or by returning False, an HTTP response
-                with a status of 400 or more, an exception, or a failed `CompletedProcess`. Any other value succeeds.
+                with a status of 400 or more, an exception, a failed `CompletedProcess`, or a list with one of the last
+                three. Any other value succeeds, also the exit code that `os.system` returns.
             rate: The calls a second. There are fewer while a call takes longer than the interval.
             timeout_s: The seconds after which a call has failed, whether or not it returns.
             name: Its name in messages and reports. The default is the function's.

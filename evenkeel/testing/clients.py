@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -25,7 +25,7 @@ from evenkeel.chaos.clients.functions.schedule import Schedule
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.clients.traffic.user_traffic import MAX_SAMPLE_WAIT_S, UserTraffic
-from evenkeel.chaos.experiment.block import is_any_fault_in_effect
+from evenkeel.chaos.experiment.block import runs_in_effect
 from evenkeel.chaos.history.calls import Call, CallHistory, by_name
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
@@ -88,7 +88,7 @@ class Figures:
 
     @property
     def success_rate(self) -> float:
-        """The share of successes, from 0 to 1. Calls that were not made while a failing one hung count against it."""
+        """The share of successes, from 0 to 1. Calls that were not made while another hung count against it."""
         __tracebackhide__ = True
         return self._figure("success_rate", figures.success_rate)
 
@@ -110,7 +110,7 @@ class Figures:
 
     @property
     def p99_s(self) -> float:
-        """The seconds that 99% of the successful calls did not exceed."""
+        """The seconds that 99% of the successes did not exceed. One that hung also counts for each that it held up."""
         __tracebackhide__ = True
         return self._figure("p99_s", partial(figures.latency_s, share=0.99))
 
@@ -158,7 +158,8 @@ class Client(Figures, ABC):
     """A client that runs during a `with` statement. `Chaos.client` and `Chaos.locust` yield it."""
 
     def __init__(self, name: str, patience_s: float) -> None:
-        super().__init__(name, self._history)
+        super().__init__(name, lambda wait: replace(self._history(wait), faults=self._faults))
+        self._faults: Sequence[FaultTimes] = ()
         self._patience_s = patience_s + MAX_SAMPLE_WAIT_S  # until a new call must have an outcome
         self._started = NEVER
         self._final: CallHistory | None = None
@@ -314,11 +315,21 @@ class LocustClient(Client):
 
 
 @contextmanager
-def running(client: AnyClient, clients: list[Client]) -> Iterator[AnyClient]:
-    """Run `client` during a `with` statement, and add it to `clients` once it works. An exception ends it at once."""
+def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTimes] = ()) -> Iterator[AnyClient]:
+    """Run `client` during a `with` statement, and add it to `clients` once it works. An exception ends it at once.
+
+    The caller adds each fault to `faults`, so that a client which has missed one has no figures.
+    """
     __tracebackhide__ = True
+    in_effect = runs_in_effect()
+    if missed := [run.experiment.name for run in in_effect if run.fault.is_transient and not run.recovered]:
+        pytest.fail(
+            f"client {client.name} starts too late to see the outage of {missed[0]}: put its block around the fault's, "
+            "or call wait_for_recovery() first to measure only the time after it"
+        )
+    client._faults = faults
     try:
-        client._started = client._start(disturbed=is_any_fault_in_effect())
+        client._started = client._start(disturbed=bool(in_effect))
         clients.append(client)
         yield client
         client._final = client._finish()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import math
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
@@ -12,7 +11,7 @@ from typing import TypeVar, overload
 import pytest
 
 from evenkeel.base.confidentiality import redact
-from evenkeel.chaos.clients.functions.caller import Caller, describe, failure_in, name_of
+from evenkeel.chaos.clients.functions.caller import Caller, describe, failure_in, is_unfinished, name_of
 
 T = TypeVar("T")
 
@@ -54,7 +53,7 @@ def eventually(condition: Callable[[], object], *, within_s: float) -> object:
             value = attempt.value
             if attempt.error is not None:
                 seen = [f"it last raised {describe(attempt.error)}"]
-            elif isinstance(value, Iterator | AsyncIterator) or inspect.isroutine(value):
+            elif isinstance(value, Iterator | AsyncIterator) or is_unfinished(value):
                 raise TypeError(
                     f"{name_of(condition)} returns a {type(value).__name__}, which is always true: return its result"
                 )

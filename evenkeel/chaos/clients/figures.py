@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from itertools import pairwise
+from itertools import accumulate, pairwise
 from statistics import fmean, median
 
 from msgspec import Struct
@@ -32,12 +32,13 @@ class Span(Struct, frozen=True):
     start: float
     end: float
     in_effect: tuple[float, float] = (-NEVER, NEVER)
+    faults: Sequence[FaultTimes] = ()  # those that the calls must not have missed
 
 
 def span_of(history: CallHistory, fault: FaultTimes | None = None) -> Span:
     """Return the whole time of a client, or that in which a fault may have affected it."""
     if fault is None:
-        return Span(history, history.start, history.end)
+        return Span(history, history.start, history.end, faults=history.faults)
     if fault.proven == NEVER:
         raise NotMeasuredError("the fault has not started, or was not proven")
     last_step = max(at for at in (fault.proven, fault.rollback_finished, fault.healthy) if at < NEVER)
@@ -46,13 +47,14 @@ def span_of(history: CallHistory, fault: FaultTimes | None = None) -> Span:
             "the client did not run throughout the fault; "
             "put its block around the fault's, or read its figures without during()"
         )
-    return Span(history, fault.injected, min(fault.effects_ended, history.end), (fault.proven, fault.rollback_started))
+    end = min(fault.effects_ended, history.end)
+    return Span(history, fault.injected, end, (fault.proven, fault.rollback_started), [fault])
 
 
 def errors(span: Span) -> dict[str, int]:
     """Return how often each error occurred, the most frequent first."""
     _require_no_stall(span.history, span.start, span.end)
-    return dict(Counter(call.error for call in _calls(span) if call.error).most_common())
+    return dict(Counter(call.error for call in _representative_calls(span) if call.error).most_common())
 
 
 def succeeded(span: Span) -> int:
@@ -69,29 +71,20 @@ def succeeded(span: Span) -> int:
 
 
 def success_rate(span: Span) -> float:
-    """Return the share of successes among the calls that were made, or that a failing call kept from being made.
+    """Return the share of successes among the calls that were made, or that a hanging call kept from being made.
 
     Without the latter, a service that hangs for half of the time would seem to fail hardly any call.
     """
     _require_no_stall(span.history, span.start, span.end)
-    calls = _calls(span)
-    intervals = [later.start - call.start for call, later in pairwise(span.history.calls) if not call.error]
-    interval_s = fmean(intervals or [NEVER]) or NEVER
-    next_starts = [*(call.start for call in calls[1:]), span.end]
-    not_made = sum(
-        max(0, round((min(call.end, next_start) - max(call.start, span.start)) / interval_s) - 1)
-        for call, next_start in zip(calls, next_starts, strict=True)
-        if call.error
-    )
-    return sum(not call.error for call in calls) / (len(calls) + not_made)
+    weighted = _weighted_calls(span)
+    return sum(call.ok for call, _ in weighted) / sum(weight for _, weight in weighted)
 
 
 def latency_s(span: Span, share: float) -> float:
-    """Return the seconds that `share` (0 to 1) of the successful calls did not exceed."""
-    calls = _calls(span)
-    if durations := sorted(call.duration_s for call in calls if not call.error):
+    """Return the seconds that `share` (0 to 1) of the successes did not exceed, corrected for coordinated omission."""
+    if durations := sorted(call.duration_s for call, weight in _weighted_calls(span) if call.ok for _ in range(weight)):
         return quantile(durations, share)
-    raise NotMeasuredError(f"no call succeeded ({outages.describe_failures(calls)})")
+    raise NotMeasuredError(f"no call succeeded ({outages.describe_failures(_calls(span))})")
 
 
 def max_outage_s(span: Span) -> float:
@@ -145,6 +138,46 @@ def _calls(span: Span) -> list[Call]:
     if calls := history.between(span.start, span.end):
         return calls
     raise NotMeasuredError(f"no call was made in those {span.end - span.start:.1f} s; {MORE_CALLS_HINT}")
+
+
+def _representative_calls(span: Span) -> list[Call]:
+    """Return the calls, unless none has failed during a fault for most of which the client paused between two."""
+    calls = _calls(span)
+    for fault in span.faults:
+        for step in (fault.rollback_finished, fault.healthy):
+            start, end = max(fault.injected, span.start), min(step, span.end)
+            made = span.history.between(start, end)
+            pause_s = _longest_pause_s(made, start, end)
+            if pause_s > max(outages.RESOLUTION_S + JITTER_S, (end - start) / 2) and all(call.ok for call in made):
+                raise NotMeasuredError(
+                    f"no call was made for {pause_s:.1f} of a fault's {end - start:.1f} s; {MORE_CALLS_HINT}"
+                )
+    return calls
+
+
+def _longest_pause_s(calls: Sequence[Call], start: float, end: float) -> float:
+    idle_since = accumulate((call.end for call in calls), max, initial=start)
+    return max(until - since for since, until in zip(idle_since, [*(call.start for call in calls), end], strict=True))
+
+
+def _weighted_calls(span: Span) -> list[tuple[Call, int]]:
+    """Return each call with the number of calls for which it stands: itself, and those that were due while it hung."""
+    calls = _representative_calls(span)
+    usual_s = {name: median(call.duration_s for call in named) for name, named in by_name(span.history.calls).items()}
+
+    def hung_s(call: Call, next_start: float, since: float = -NEVER) -> float:
+        until = min(call.end, next_start)
+        is_late = until - call.start > 2 * usual_s[call.name] + outages.RESOLUTION_S
+        return until - max(call.start, since) if call.error or is_late else 0.0
+
+    pairs = pairwise(span.history.calls)
+    intervals = [later.start - call.start for call, later in pairs if call.ok and not hung_s(call, later.start)]
+    interval_s = fmean(intervals or [NEVER]) or NEVER
+    next_starts = [*(call.start for call in calls[1:]), span.end]
+    return [
+        (call, max(1, round(hung_s(call, next_start, span.start) / interval_s)))
+        for call, next_start in zip(calls, next_starts, strict=True)
+    ]
 
 
 def _require_no_stall(history: CallHistory, start: float, end: float) -> None:

@@ -52,10 +52,10 @@ class _Stack:
 _stacks: dict[tuple[str, ...], _Stack] = {}
 
 
-def is_any_fault_in_effect() -> bool:
-    """Return whether an open block has injected its fault, and has not seen the cluster healthy since."""
-    times = [block.run.times for stack in _stacks.values() for block in stack.blocks if block.run.fault.is_injected]
-    return any(each.injected < NEVER and each.healthy == NEVER for each in times)
+def runs_in_effect() -> list[ExperimentRun]:
+    """Return the runs of the open blocks that have injected a fault, and have not seen the cluster healthy since."""
+    runs = [block.run for stack in _stacks.values() for block in stack.blocks if block.run.fault.is_injected]
+    return [run for run in runs if run.times.injected < NEVER and run.times.healthy == NEVER]
 
 
 class Block:

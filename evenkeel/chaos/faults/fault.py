@@ -59,6 +59,8 @@ class Persistence:
     """A function for a fault whose proof a recovery can change. Without one, `verify` must still succeed."""
     ends_by_itself: Callable[[ExperimentContext, Victim], bool] = lambda context, victim: False
     """A function that says whether an early end is by design. The fault then runs only as an experiment."""
+    keeps_disrupting: bool = True
+    """False if the outage comes with the injection, as a drain's evictions do, and what stays in place is harmless."""
 
 
 class Fault(ABC):
@@ -95,6 +97,11 @@ class Fault(ABC):
     """A function that completes the proof at the end of the block, while stop conditions still apply. It raises
     `UnprovenError` if there is none, and `ClusterError` if the fault does not end in time."""
     toolkit_action: Action | None = None  # the method of the fault's file, if that is not a call of Evenkeel
+
+    @property
+    def is_transient(self) -> bool:
+        """Whether its outage may be over by the time it is proven."""
+        return self.persistence is None or not self.persistence.keeps_disrupting
 
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:

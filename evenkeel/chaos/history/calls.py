@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING
 
 from msgspec import Struct
+
+if TYPE_CHECKING:  # the prober imports this module, and must start quickly
+    from evenkeel.chaos.history.fault_times import FaultTimes
 
 
 class Call(Struct, frozen=True, gc=False):
@@ -36,6 +40,7 @@ class CallHistory(Struct, frozen=True):
     in_flight: Sequence[float] = ()  # the start of each call that has no outcome yet
     stalls: Sequence[tuple[float, float]] = ()  # from when to when the client itself did not run
     problem: str = ""  # why failures may have gone unnoticed at any time
+    faults: Sequence[FaultTimes] = ()  # those of its test session, at any time
 
     @classmethod
     def of(cls, calls: Iterable[Call]) -> CallHistory:

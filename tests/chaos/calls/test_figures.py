@@ -86,6 +86,23 @@ def test_a_service_that_hangs_for_half_of_the_time_has_half_of_the_success_rate(
     assert figures(calls(fails=lambda at: 10 <= at < 30)).success_rate == 0.5
 
 
+def test_calls_that_a_late_success_has_held_up_are_no_successes_and_were_as_slow() -> None:
+    client = figures([*calls(0, 14), Call("get", 14, 4), *calls(18)])
+    assert (client.success_rate, client.p50_s, client.p99_s) == (361 / 400, 0.01, 4)
+
+
+def test_a_request_that_is_always_slow_holds_up_nothing() -> None:
+    assert figures([*calls(0, 14), Call("export", 14, 4), *calls(18)]).success_rate == 1
+
+
+def test_calls_that_are_too_rare_for_a_fault_do_not_show_that_none_failed() -> None:
+    rare = figures(calls()[::110], faults=[TIMES])
+    assert unmeasured(rare) == FIGURES - {"max_outage_s", "succeeded"}
+    assert unmeasured(rare.during(FAULT)) == FIGURES - {"max_outage_s"}
+    assert figures(calls()[::30], faults=[TIMES, FaultTimes()]).failed == 0
+    assert figures(calls(26)[::110], faults=[TIMES]).failed == 0
+
+
 @pytest.mark.parametrize(
     ("client", "expected"),
     [

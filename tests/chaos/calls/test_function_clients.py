@@ -107,7 +107,9 @@ def test_an_async_client_runs_while_the_loop_of_an_async_test_stands_still(chaos
     assert asyncio.run(test())
 
 
-@pytest.mark.parametrize(("call", "error"), [(refuse, "ConnectionError"), (lambda: (yield), "generator")])
+@pytest.mark.parametrize(
+    ("call", "error"), [(refuse, "ConnectionError"), (lambda: (yield), "generator"), (lambda: map(str, [1]), "map")]
+)
 def test_a_client_that_does_not_work_fails_before_its_block(
     chaos: Chaos, call: Callable[[], object], error: str
 ) -> None:
@@ -181,6 +183,9 @@ def test_the_outage_is_as_long_as_a_real_server_was_stopped(chaos: Chaos, timeou
 def test_clients_around_and_within_a_fault(api: FakeApi, settings: Settings, request: pytest.FixtureRequest) -> None:
     chaos = Chaos(settings, request)
     with chaos.client(lambda: not api.cordoned()) as around, chaos.fault("node-drain") as drain:
+        with pytest.raises(Failed, match="too late"), chaos.client(list):
+            pass
+        drain.wait_for_recovery()
         with chaos.client(refuse) as within:
             assert not around.succeeding()
         with pytest.raises(Failed, match="TypeError"), chaos.client(partial(len), timeout_s=1):

@@ -25,8 +25,13 @@ def test_a_process_that_has_failed_does_not_satisfy_eventually() -> None:
     assert eventually(lambda: subprocess.run([next(programs)], check=False), within_s=30).returncode == 0
 
 
+def test_a_process_that_nobody_has_waited_for_is_no_result() -> None:
+    with subprocess.Popen(["false"]) as process, pytest.raises(TypeError, match="Popen"):
+        eventually(lambda: process, within_s=30)
+
+
 def test_a_returned_exception_does_not_satisfy_eventually() -> None:
-    results = iter([OSError(), "served"])
+    results = iter([OSError(), ["served", OSError()], "served"])
     assert eventually(lambda: next(results), within_s=30) == "served"
 
 

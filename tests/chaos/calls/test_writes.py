@@ -38,6 +38,13 @@ def test_a_loss_and_a_duplicate_are_found_even_after_the_block(chaos: Chaos, rea
     assert (writes.lost, writes.duplicated) == ([lost], [rows[1]])
 
 
+def test_the_keys_of_a_mapping_are_not_taken_for_stored_numbers(chaos: Chaos) -> None:
+    keys: list[int] = []
+    writes = written(chaos, keys.append, lambda: dict.fromkeys(keys))
+    with pytest.raises(pytest.fail.Exception, match="mapping"):
+        assert writes.lost == []
+
+
 def test_a_failed_write_may_or_may_not_be_stored(chaos: Chaos) -> None:
     rows: list[int] = []
 

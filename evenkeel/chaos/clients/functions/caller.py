@@ -12,6 +12,7 @@ from concurrent.futures import Future
 from functools import partial
 from http import HTTPStatus
 from queue import SimpleQueue
+from types import AsyncGeneratorType, GeneratorType
 from typing import Any
 
 from evenkeel.base.confidentiality import redact
@@ -38,10 +39,19 @@ def describe(error: BaseException) -> str:
     return f"{type(error).__name__}: {message}" if message else type(error).__name__
 
 
+def is_unfinished(value: object) -> bool:
+    """Return whether a returned value stands for work that is still to be done, such as a generator or a process."""
+    if hasattr(type(value), "communicate"):  # a process, plain or async
+        return getattr(value, "returncode", 0) is None
+    return isinstance(value, GeneratorType | AsyncGeneratorType | map | filter | partial) or inspect.isroutine(value)
+
+
 def failure_in(value: object) -> str:
     """Return the failure that a returned HTTP response, process or exception reports, or an empty string."""
     if isinstance(value, BaseException):
         return describe(value)
+    if isinstance(value, list | tuple):
+        return next(filter(None, map(failure_in, value)), "")
     if isinstance(code := getattr(value, "returncode", None), int) and code:
         return f"exit code {code}"
     if hasattr(value, "headers"):

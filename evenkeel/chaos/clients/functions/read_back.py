@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 import secrets
 import time
-from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Sequence
+from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import closing
 from typing import Any
 
@@ -69,6 +69,8 @@ def _numbers(rows: Any) -> object:
         return _awaited_numbers(rows)
     if isinstance(rows, str | bytes):
         raise TypeError("it returns one text; split that into its numbers")
+    if isinstance(rows, Mapping):
+        raise TypeError("it returns a mapping, which may have keys for absent writes; return only the stored numbers")
     return [_number(row) for row in rows]
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import math
 import threading
 import time
@@ -10,7 +9,7 @@ from collections.abc import Callable
 from contextlib import closing
 from functools import partial
 
-from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, failure_in
+from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, failure_in, is_unfinished
 from evenkeel.chaos.clients.traffic.outages import RESOLUTION_S
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.poll_history import NEVER
@@ -123,6 +122,6 @@ def _error(attempt: Attempt) -> str:
     if attempt.error is not None:
         return describe(attempt.error)
     value = attempt.value
-    if inspect.isgenerator(value) or inspect.isasyncgen(value) or inspect.isroutine(value):
-        raise TypeError(f"it returns a {type(value).__name__}, whose code never runs; run that within the function")
+    if is_unfinished(value):
+        raise TypeError(f"it returns a {type(value).__name__}, which has no outcome yet; finish it within the function")
     return "returned False" if value is False else failure_in(value)

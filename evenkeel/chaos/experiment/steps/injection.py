@@ -50,6 +50,8 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
     # A node may be named because a dependency runs there. The test or the plan then judges what that has shown.
     may_miss = isinstance(context.on, NamedNode | NamedZone) and not run.settings.must_survive
     if run.experiment.target in fault.application_targets and not may_miss and not selection.is_hit(context, victim):
+        if victim is run.victim:
+            return [Refusal(str(victim), f"no longer serves {context.app}", "prepare the fault after that change")]
         advice = "the fault would not test it; spread its pods, or name another application with --app"
         return [Refusal(str(victim), f"has no Ready pod of {context.app}", advice)]
     if fault.id in permitted.beyond:

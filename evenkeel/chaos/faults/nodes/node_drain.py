@@ -117,7 +117,7 @@ class NodeDrain(Fault):
     timing = Timing(healthy_within_s=240)
     # The budgets set the pace of the evictions, so the replacement has no time limit.
     observers = (Poll(blocked_drain_poller), Steps(node_failures.untimed_failure_steps), Steps(node_emptied_steps))
-    persistence = Persistence(is_cordoned)
+    persistence = Persistence(is_cordoned, keeps_disrupting=False)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         return replace(node_failures.chosen_node(context), target=target)

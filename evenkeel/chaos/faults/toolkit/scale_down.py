@@ -68,7 +68,9 @@ class ScaleDown(Fault):
     disruption = Disruption(safeguards=(require_spare_replica,), footprints=any_one_pod)
     timing = Timing(verify_timeout_s=120)
     checks = (Ending(shipped.finish),)
-    persistence = Persistence(lambda context, victim: desired_replicas(context.workload()) < victim.scaled_from)
+    persistence = Persistence(
+        lambda context, victim: desired_replicas(context.workload()) < victim.scaled_from, keeps_disrupting=False
+    )
     toolkit_action = _ACTIONS[DEPLOYMENT]
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
