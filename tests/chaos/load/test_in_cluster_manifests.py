@@ -12,7 +12,7 @@ import yaml
 from evenkeel.lab.artifacts.extras import locust
 
 DEPLOY = Path(__file__).parents[3] / "deploy" / "locust"
-LOADTEST_FILES = ("option.py", "pace.py", "rate.py", "users/plain.py", "shapes/step.py")
+LOADTEST_FILES = ("option.py", "pace.py", "rate.py", "run_locustfile.py", "users/plain.py", "shapes/step.py")
 
 
 def objects(name: str) -> list[dict[str, Any]]:
