@@ -259,7 +259,7 @@ def node(name: str) -> dict[str, Any]:
 def pod(namespace: str, name: str, node_name: str) -> dict[str, Any]:
     return {
         "metadata": {"name": name, "namespace": namespace, "uid": name},
-        "spec": {"nodeName": node_name, "containers": []},
+        "spec": {"nodeName": node_name, "containers": [{"name": "web"}]},
         "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]},
     }
 

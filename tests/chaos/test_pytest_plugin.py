@@ -93,7 +93,6 @@ def test_a_failure_after_the_block_explains_itself_in_every_report(run: Run, api
     api.before_request[f"DELETE {PODS}/web-0"] = lambda: events.append(
         killing | {"eventTime": datetime.now(UTC).isoformat()}
     )
-    api.objects[f"{PODS}/web-1"]["spec"]["containers"] = [{"name": "web"}]
     api.kubelet = SimpleNamespace(log=lambda *_: (200, "<started>\n" * 400 + "password: hunter2\nlast words"))
     api.app_outage_s = 1.0
     tests = """
