@@ -130,7 +130,7 @@ class Chaos:
         return self._block(*runner.find_experiment(name, target), settings, start=start)
 
     def patched(
-        self, name: str, patch: Mapping[str, Any], *, app: str | None = None
+        self, name: str, patch: Mapping[str, Any], *, app: str | None = None, stuck: bool = False
     ) -> AbstractContextManager[FaultBlock]:
         """Keep an object patched during a `with` statement, with the same consent, proof and rollback as `fault`.
 
@@ -138,8 +138,10 @@ class Chaos:
         gone. The rollback restores only the fields that the patch changed. Until then, their values are in a private
         file in the state directory. The test fails if the patch changes nothing, if the API server ignores a part of
         it, or if something else reverts it. Disruption budgets don't limit a patch. A new template reaches the pods
-        as the workload's update strategy says, and the test fails if it reaches none. No pod is restarted to read a
-        patched ConfigMap or Secret: nest a `rolling-update` for that.
+        as the workload's update strategy says. Leaving the block waits for up to 120 seconds until that rollout has
+        finished, and the test fails if it has not, or has reached no pod. No pod is restarted to read a patched
+        ConfigMap or Secret: nest a `rolling-update` for that. As after `kubectl rollout undo`, the patched template
+        stays in the workload's revision history.
 
         The object must be cluster-scoped, a workload, or in the namespace of `app` or one of `disruption.namespaces`.
         The blast radius is computed for a workload's replicas and template, a Service's selector, a budget's limits, a
@@ -151,15 +153,16 @@ class Chaos:
             patch: A JSON merge patch: None removes a field, and a list replaces the whole list.
             app: An application that must be healthy before and after. The default is the patched workload, or else
                 that of `--app`.
+            stuck: If True, the new template is a bad release, and its rollout must not have finished at the end.
 
         Raises:
-            ValueError: `name` is malformed.
+            ValueError: `name` is malformed, or `stuck` is given for a patch without a template.
         """
         __tracebackhide__ = True
         named = changes.find_object(name, self._settings, app, self._run_names_app())
         settings = self._settings_with(app=app or (named.workload and (named.workload,)))
         settings = changes.with_applications(settings, named, names_app=app is not None or self._run_names_app())
-        fault = Patch(named, patch, settings.open_cluster().confined_to)
+        fault = Patch(named, patch, settings.open_cluster().confined_to, stuck=stuck)
         return self._block(changes.experiment(fault), fault, settings)
 
     def observe(self, *, app: str | None = None) -> AbstractContextManager[FaultBlock]:

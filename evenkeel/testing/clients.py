@@ -22,6 +22,7 @@ from evenkeel.chaos.clients.figures import NotMeasuredError, Span
 from evenkeel.chaos.clients.functions import read_back
 from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.schedule import Schedule
+from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.clients.traffic.user_traffic import MAX_SAMPLE_WAIT_S, UserTraffic
@@ -70,7 +71,7 @@ class Figures:
 
     @property
     def failed(self) -> int:
-        """The number of calls that failed or timed out."""
+        """The number of calls that failed or timed out. It is never 0 if a call hung until a fault's rollback."""
         __tracebackhide__ = True
         return sum(self._figure("failed", figures.errors).values())
 
@@ -97,7 +98,7 @@ class Figures:
         """The most seconds in which no call succeeded, or in which calls kept failing between successes.
 
         It is an upper bound, and so at least the time between two calls: for "no outage", assert `failed == 0`.
-        It is not measured until the outage has ended.
+        It is not measured until the outage has ended, nor if it lasted until a fault such as a freeze was rolled back.
         """
         __tracebackhide__ = True
         return round(self._figure("max_outage_s", figures.max_outage_s), 3)
@@ -165,21 +166,22 @@ class Client(Figures, ABC):
         self._final: CallHistory | None = None
 
     def succeeding(self) -> bool:
-        """Wait for the next call, and return whether it succeeds. Earlier successes never count.
+        """Return whether the next calls all succeed: at least three, for at least 2 seconds.
 
-        The test fails if the client's block has ended.
+        Earlier successes never count. The test fails if the client's block has ended.
         """
         __tracebackhide__ = True
         return self._measured("succeeding", self._next_outcome)
 
     def _next_outcome(self) -> bool:
         asked = time.monotonic()
-        for _ in attempts(self._patience_s, POLL_S):
+        timeout_s = figures.STEADY_S + SUCCESS_THRESHOLD * self._patience_s
+        for _ in attempts(timeout_s, POLL_S):
             if self._final is not None:
                 raise NotMeasuredError("it makes no more calls; ask within its block")
             if (outcome := figures.succeeding(self._recorded(), asked)) is not None:
                 return outcome
-        raise NotMeasuredError(f"no call was made in {self._patience_s:g} s")
+        raise NotMeasuredError(f"too few calls were made in {timeout_s:g} s")
 
     def _history(self, wait: bool) -> CallHistory:
         asked = time.monotonic()
@@ -321,7 +323,7 @@ def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTime
     The caller adds each fault to `faults`, so that a client which has missed one has no figures.
     """
     __tracebackhide__ = True
-    in_effect = runs_in_effect()
+    in_effect = [run for run in runs_in_effect() if run.fault.is_injected]
     if missed := [run.experiment.name for run in in_effect if run.fault.is_transient and not run.recovered]:
         pytest.fail(
             f"client {client.name} starts too late to see the outage of {missed[0]}: put its block around the fault's, "
@@ -332,7 +334,7 @@ def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTime
         client._started = client._start(disturbed=bool(in_effect))
         clients.append(client)
         yield client
-        client._final = client._finish()
+        client._final = replace(client._finish(), ended_within=_unfinished_disruption())
     finally:
         try:
             client._final = client._history(wait=False)
@@ -340,6 +342,12 @@ def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTime
             client._stop()
     if client._final.problem:  # a test may rely on the load without reading a figure
         pytest.fail(f"client {client.name} did not work throughout its block: {client._final.problem}")
+
+
+def _unfinished_disruption() -> str:
+    """Return the name of a fault or change whose outage may be yet to come, such as a rollout, or an empty string."""
+    runs = (run for run in runs_in_effect() if run.fault.is_transient or run.fault.finish)
+    return next((run.experiment.name for run in runs if not run.recovered), "")
 
 
 def recorded_calls(client: Figures) -> list[Call]:

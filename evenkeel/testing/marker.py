@@ -28,10 +28,10 @@ def under_fault(
     """Run an existing test again and again, as the client of a fault.
 
     The test runs once first, and nothing is injected unless it passes. It then runs up to ten times a second until
-    Kubernetes has recovered, the fault is rolled back and the cluster is healthy. The rollback waits for one whole run.
-    The last run must pass, and one that skips itself has failed. So has one that takes twice as long as the first, plus
-    2 seconds, plus `max_outage_s`. All runs share the same fixtures. With several markers, including those of its
-    class and its module, the test meets each fault in turn.
+    Kubernetes has recovered, the fault is rolled back and the cluster is healthy. The rollback waits until runs pass
+    despite the fault, or have failed for too long. The last run must pass, and one that skips itself has failed. So has
+    one that takes twice as long as the first, plus 2 seconds, plus `max_outage_s`. All runs share the same fixtures.
+    With several markers, including those of its class and its module, the test meets each fault in turn.
 
     Without `--allow-disruption`, the test runs once.
 

@@ -12,6 +12,7 @@ from typing import NoReturn
 
 import pytest
 
+from evenkeel.chaos.clients.figures import STEADY_S
 from evenkeel.chaos.clients.functions.caller import describe
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.experiment.runner import UsageError
@@ -36,10 +37,11 @@ class _Runs(Client):
         self.timeout_s = JITTER_S + max_outage_s  # the first run adds its share
         self.calls: list[Call] = []
         self.first_failure: BaseException | None = None
+        self.latest_start = math.inf
 
     def run_once(self) -> None:
         __tracebackhide__ = True
-        start = time.monotonic()
+        start = self.latest_start = time.monotonic()
         failure: BaseException | None = None
         try:
             self._test()
@@ -98,7 +100,7 @@ def run(name: str, test: Callable[[], None], mark: Mark, chaos: Chaos) -> None:
 def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None:
     """Return when the cluster is healthy and a later run has passed, or when runs have failed for too long."""
     __tracebackhide__ = True
-    may_stop = threading.Event()
+    recovered, may_stop = threading.Event(), threading.Event()
     ended: Future[None] = Future()
 
     def drive() -> None:
@@ -106,7 +108,10 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
             fault.start()
             try:
                 fault.wait_for_recovery()
-                may_stop.wait(2 * (runs.timeout_s + INTERVAL_S))  # by then, one of two runs is late
+                recovered.set()
+                while not may_stop.wait(INTERVAL_S):
+                    if time.monotonic() > runs.latest_start + runs.timeout_s + INTERVAL_S:
+                        break
             finally:
                 fault._block.stop()  # a run may hang until the rollback
         except BaseException as error:
@@ -117,9 +122,11 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
     threading.Thread(target=contextvars.copy_context().run, args=[drive], name="under-fault", daemon=True).start()
     try:
         while not ended.done():
-            is_in_place = fault.times.proven < math.inf
+            has_recovered = recovered.is_set()  # so every line of the test meets the fault, however long it takes
             runs.run_once()
-            if is_in_place:  # every line of the test has met the fault, however long the test takes
+            # A rollback must not end an outage that would have outlasted the limit.
+            is_failing = outages.is_failing(runs.calls, time.monotonic(), STEADY_S)
+            if has_recovered and (not is_failing or outages.failing_s(runs.calls) > max_outage_s):
                 may_stop.set()
     finally:
         may_stop.set()

@@ -11,7 +11,7 @@ import threading
 import time
 from base64 import b64encode
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -413,6 +413,36 @@ def test_a_template_that_reaches_no_pod_is_unproven(
     with pytest.raises(Failed, match="patched template"), chaos.patched(f"deploy/{shop.app}", {"spec": NEW_TEMPLATE}):
         pass
     assert result()["verdict"] == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("finishes", "stuck", "passes"),
+    [(True, False, True), (False, False, False), (False, True, True), (True, True, False)],
+)
+def test_the_rollout_of_a_patched_template_must_end_as_expected(
+    shop: Shop,
+    chaos: Chaos,
+    result: Callable[[], Any],
+    monkeypatch: pytest.MonkeyPatch,
+    finishes: bool,
+    stuck: bool,
+    passes: bool,
+) -> None:
+    monkeypatch.setattr(Patch, "timing", Timing(observe_s=(0, 1), settle_s=0))
+    patch = chaos.patched(f"deploy/{shop.app}", {"spec": NEW_TEMPLATE}, stuck=stuck)
+    shop.rest.merge(f"{shop.deployment}/status", {"status": {"observedGeneration": 2}})
+    with suppress(Failed), ExitStack() as until_the_end, patch:
+        shop.roll_out()
+        shop.rest.merge(f"{shop.deployment}/status", {"status": {"updatedReplicas": 2 if finishes else 1}})
+        until_the_end.enter_context(shop.controlled())
+    assert (result()["verdict"] == "pass") == passes
+
+
+def test_a_client_that_ends_within_an_observed_change_has_no_figures(shop: Shop, chaos: Chaos) -> None:
+    with chaos.observe(app=shop.app), chaos.client(list) as calls:
+        shop.roll_out()
+    with pytest.raises(Failed, match="too early"):
+        assert calls.failed == 0
 
 
 def test_an_upgrade_that_reaches_no_pod_is_unproven(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:

@@ -341,3 +341,12 @@ def test_it():
         time.sleep(0.1)
 """
     assert "TimeoutError" in run(tests).failures["it"]
+
+
+def test_a_marked_test_fails_if_only_the_rollback_would_end_its_outage(run: Run) -> None:
+    tests = """
+@pytest.mark.under_fault("node-drain", max_outage_s=8)
+def test_it():
+    assert not api.cordoned()
+"""
+    assert run(tests).outcomes == {"it": "failed"}

@@ -18,6 +18,7 @@ from evenkeel.chaos.history.latency import quantile
 from evenkeel.chaos.history.poll_history import NEVER
 
 JITTER_S = 0.25  # by which a busy machine may delay a call
+STEADY_S = 2.0  # for which calls must succeed, because one success also occurs within a partial outage
 MORE_CALLS_HINT = "make more calls a second, or let the block last longer"
 
 
@@ -54,7 +55,10 @@ def span_of(history: CallHistory, fault: FaultTimes | None = None) -> Span:
 def errors(span: Span) -> dict[str, int]:
     """Return how often each error occurred, the most frequent first."""
     _require_no_stall(span.history, span.start, span.end)
-    return dict(Counter(call.error for call in _representative_calls(span) if call.error).most_common())
+    found = Counter(call.error for call in _representative_calls(span) if call.error)
+    if not found:
+        _require_own_recovery(span)
+    return dict(found.most_common())
 
 
 def succeeded(span: Span) -> int:
@@ -93,6 +97,7 @@ def max_outage_s(span: Span) -> float:
     A name whose calls failed or waited is measured by itself, so that the successes of other names don't hide that.
     """
     calls = _calls(span)
+    _require_own_recovery(span)
     later = by_name(call for call in span.history.calls if call.start > span.end)
     longest_s = longest_silence(calls, span.start, span.end).length
     for name, named in by_name(calls).items():
@@ -103,15 +108,33 @@ def max_outage_s(span: Span) -> float:
 
 
 def succeeding(history: CallHistory, since: float) -> bool | None:
-    """Return whether the calls from `since` on succeed, or None if it is too early to tell."""
+    """Return whether the calls from `since` on succeed steadily, or None if it is too early to tell."""
     if history.problem:
         raise NotMeasuredError(history.problem)
     recent = history.between(since, NEVER)
     if any(call.error for call in recent):
         return False
-    if not recent or recent[-1].start < since or not history.is_complete(recent[0].end):
+    new = [call for call in recent if call.start >= since]
+    if len(new) < SUCCESS_THRESHOLD or not history.is_complete(max(new[0].end, since + STEADY_S)):
         return None
-    return not any(named[-1].error for named in by_name(history.calls).values())
+    return not any(outages.is_failing(named, history.end, STEADY_S) for named in by_name(history.calls).values())
+
+
+def _require_own_recovery(span: Span) -> None:
+    """Raise `NotMeasuredError` if a rollback may have ended an outage, whose length then says nothing."""
+    for lifted in (fault.lifted for fault in span.faults if span.start < fault.lifted < span.end):
+        for name, calls in by_name(span.history.between(span.start, span.end)).items():
+            usual_s = median(call.duration_s for call in span.history.calls if call.name == name)
+            is_waiting = any(call.start < lifted < call.end and _is_late(call.duration_s, usual_s) for call in calls)
+            if is_waiting or outages.is_failing(calls, lifted, outages.RESOLUTION_S):
+                raise NotMeasuredError(
+                    f"{name} was still {'waiting' if is_waiting else 'failing'} when the fault was rolled back; "
+                    "keep the fault until that ends, with eventually(client.succeeding, within_s=...) in its block"
+                )
+
+
+def _is_late(duration_s: float, usual_s: float) -> bool:
+    return duration_s > 2 * usual_s + outages.RESOLUTION_S
 
 
 def _until_recovery(calls: Sequence[Call], later: Sequence[Call]) -> Sequence[Call]:
@@ -133,6 +156,11 @@ def _calls(span: Span) -> list[Call]:
     history = span.history
     if history.problem:
         raise NotMeasuredError(history.problem)
+    if history.ended_within and span.end >= history.end:
+        raise NotMeasuredError(
+            f"the client ended too early to see the outage of {history.ended_within}; "
+            "put its block around that one, or call wait_for_recovery() within it"
+        )
     if not history.is_complete(span.end):
         raise NotMeasuredError("a call was still in flight when the client was interrupted")
     if calls := history.between(span.start, span.end):
@@ -167,7 +195,7 @@ def _weighted_calls(span: Span) -> list[tuple[Call, int]]:
 
     def hung_s(call: Call, next_start: float, since: float = -NEVER) -> float:
         until = min(call.end, next_start)
-        is_late = until - call.start > 2 * usual_s[call.name] + outages.RESOLUTION_S
+        is_late = _is_late(until - call.start, usual_s[call.name])
         return until - max(call.start, since) if call.error or is_late else 0.0
 
     pairs = pairwise(span.history.calls)

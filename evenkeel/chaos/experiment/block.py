@@ -53,8 +53,8 @@ _stacks: dict[tuple[str, ...], _Stack] = {}
 
 
 def runs_in_effect() -> list[ExperimentRun]:
-    """Return the runs of the open blocks that have injected a fault, and have not seen the cluster healthy since."""
-    runs = [block.run for stack in _stacks.values() for block in stack.blocks if block.run.fault.is_injected]
+    """Return the runs of the open blocks that have started, and have not seen the cluster healthy since."""
+    runs = [block.run for stack in _stacks.values() for block in stack.blocks]
     return [run for run in runs if run.times.injected < NEVER and run.times.healthy == NEVER]
 
 

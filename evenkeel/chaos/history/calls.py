@@ -41,6 +41,7 @@ class CallHistory(Struct, frozen=True):
     stalls: Sequence[tuple[float, float]] = ()  # from when to when the client itself did not run
     problem: str = ""  # why failures may have gone unnoticed at any time
     faults: Sequence[FaultTimes] = ()  # those of its test session, at any time
+    ended_within: str = ""  # the name of a fault whose outage may have come only after `end`
 
     @classmethod
     def of(cls, calls: Iterable[Call]) -> CallHistory:

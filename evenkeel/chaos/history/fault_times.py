@@ -18,6 +18,7 @@ class FaultTimes(msgspec.Struct, kw_only=True):
     injection_finished: float = NEVER
     proven: float = NEVER
     rollback_started: float = NEVER  # also set for a fault that needs no rollback
+    lifted: float = NEVER  # the same, but only for a fault that keeps disrupting until then, such as a freeze
     rollback_finished: float = NEVER
     healthy: float = NEVER  # apart from what the faults of enclosing blocks have hit
     effects_ended: float = NEVER  # the fault's own applications had stayed healthy, which an enclosing fault may delay

@@ -69,6 +69,30 @@ def test_an_outage_that_outlasts_the_fault_counts_in_full_and_a_later_one_does_n
     assert figures(calls(fails=lambda at: at > 30)).during(FAULT).max_outage_s == 0.1
 
 
+@pytest.mark.parametrize(
+    ("made", "expected"),
+    [
+        pytest.param(calls(fails=lambda at: 10 <= at < 20.5), {"max_outage_s"}, id="total"),
+        pytest.param(calls(fails=lambda at: 10 <= at < 20 and at % 0.5 == 0), {"max_outage_s"}, id="partial"),
+        pytest.param(
+            [*calls(0, 17), Call("get", 17, 3.5), *calls(21)], {"max_outage_s", "failed", "errors"}, id="hung"
+        ),
+        pytest.param(calls(fails=lambda at: 10 <= at < 18), set(), id="over before"),
+        pytest.param(calls(fails=lambda at: 20.1 <= at < 23), set(), id="caused by it"),
+    ],
+)
+def test_an_outage_that_the_rollback_ends_has_no_length(made: list[Call], expected: set[str]) -> None:
+    freeze = replace(TIMES, lifted=TIMES.rollback_started)
+    client = figures(made, faults=[freeze])
+    assert unmeasured(client) == unmeasured(client.during(SimpleNamespace(times=freeze))) == expected
+    assert unmeasured(figures(made, faults=[TIMES])) == set()
+
+
+def test_a_client_that_ends_within_a_rollout_has_figures_only_for_earlier_faults() -> None:
+    client = figures(calls(), ended_within="rolling-update")
+    assert (unmeasured(client), unmeasured(client.during(FAULT))) == (FIGURES, set())
+
+
 def test_successes_between_failures_do_not_end_an_outage() -> None:
     assert figures(calls(fails=lambda at: 10 <= at <= 20 and at % 0.5 == 0)).max_outage_s == 10
 

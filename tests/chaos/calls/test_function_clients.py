@@ -135,6 +135,12 @@ def test_an_earlier_success_does_not_make_a_client_succeeding(chaos: Chaos) -> N
         calls.succeeding()
 
 
+def test_a_client_of_which_every_third_call_fails_is_never_succeeding(chaos: Chaos) -> None:
+    outcomes = itertools.cycle([True, True, False])
+    with chaos.client(lambda: next(outcomes)) as calls:
+        assert not any(calls.succeeding() for _ in range(6))
+
+
 def test_an_interruption_does_not_wait_for_a_call(chaos: Chaos, never: threading.Event) -> None:
     hangs = threading.Event()
     call = only_third(lambda: (hangs.set(), never.wait()))
@@ -203,3 +209,14 @@ def test_an_outage_that_only_a_client_sees_stops_the_fault(
     with pytest.raises(Failed, match="search has been out"), client, chaos.fault("node-drain"):
         time.sleep(30)
     assert api.cordoned() == []
+
+
+@pytest.mark.usefixtures("chaos")
+def test_a_client_that_ends_before_the_recovery_has_no_figures(
+    settings: Settings, request: pytest.FixtureRequest
+) -> None:
+    chaos = Chaos(settings, request)
+    with chaos.fault("pod-kill", start=False) as kill, chaos.client(list) as calls:
+        kill.start()
+    with pytest.raises(Failed, match="too early"):
+        assert calls.failed == 0

@@ -142,6 +142,8 @@ def roll_back(run: ExperimentRun) -> None:
     if run.injection.retries.problem:
         run.problems.append(run.injection.retries.problem)
     run.times.rollback_started = min(run.times.rollback_started, run.clock.now())
+    if run.times.injected < NEVER and not run.fault.is_transient:
+        run.times.lifted = run.times.rollback_started
     if run.injection.journal_entry is not None:
         progress.report("rolling back")
         journal = run.active_session.journal

@@ -28,6 +28,7 @@ from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube import api_resources
 from evenkeel.kube.api_resources import ApiResource
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.merging import value_at, with_value
 from evenkeel.kube.rest import Rest, RestError, retry_on_conflict
 from evenkeel.model.simulation.controllers.revisions import revision_of
@@ -80,15 +81,21 @@ class NamedObject:
 
 
 class Patch(Fault):
-    """An object is patched for the length of a block. An instance runs once."""
+    """An object is patched for the length of a block. An instance runs once.
+
+    A workload's new template must roll out before the rollback, or must not if it is expected to get `stuck`.
+    """
 
     title = "patch an object"
     targets = {"object": "the object that the test names"}
     timing = Timing(observe_s=(0, 120), healthy_within_s=240, verify_timeout_s=120)  # pods may have to terminate
 
-    def __init__(self, named: NamedObject, patch: Mapping[str, Any], confined_to: str = "") -> None:
+    def __init__(
+        self, named: NamedObject, patch: Mapping[str, Any], confined_to: str = "", *, stuck: bool = False
+    ) -> None:
         self.id = "patch"
         self._named = named
+        self._stuck = stuck
         self._patch: Manifest = msgspec.json.decode(msgspec.json.encode(dict(patch)))  # as the server will see it
         if named.kind == "Secret":  # the server never returns `stringData`
             for key, text in (self._patch.pop("stringData", None) or {}).items():
@@ -111,7 +118,10 @@ class Patch(Fault):
             namespaces=lambda _: [namespace] if namespace and not named.workload else [],
         )
         self.persistence = Persistence(self._lasts)
-        self.finish = self._await_new_revision
+        if named.workload and value_at(self._patch, edit.TEMPLATE):
+            self.finish = self._await_rollout
+        elif stuck:
+            raise ValueError(f"stuck=True needs a patch of a workload's template, and {named.name} gets none")
         self.observers = (Until(_have_rolled_out),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
@@ -154,10 +164,27 @@ class Patch(Fault):
             return []
         return [Refusal(str(victim), "the volumes of the removed pods would be deleted", "set whenScaled to Retain")]
 
+    def _await_rollout(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
+        """Raise `ClusterError` unless the rollout of a new template ends as the test expects."""
+        workload = self._named.workload
+        if not (workload and self._old_revisions) or value_at(self._after, ("spec", "replicas")) == 0:
+            return
+        self._await_new_revision(context, victim, end)
+        if self._stuck:
+            if not is_rolling_out(context.about(workload).workload()):
+                raise UnprovenError(f"the rollout of {victim} has finished despite stuck=True; check the patch")
+            return
+        for _ in attempts(end.timeout_s, POLL_S):
+            end.check()
+            if not is_rolling_out(context.about(workload).workload()):
+                return
+        raise ClusterError(
+            f"the rollout of {victim} has not finished after {end.timeout_s:g} s; see its events, "
+            "wait longer with wait_for_recovery(), or pass stuck=True if that is expected"
+        )
+
     def _await_new_revision(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
         """Raise `UnprovenError` unless a new template reaches a pod. The test may delete pods to bring that about."""
-        if not self._old_revisions or value_at(self._after, ("spec", "replicas")) == 0:
-            return
         for _ in attempts(self.timing.verify_timeout_s, POLL_S):
             end.check()
             if self._revisions(context) - self._old_revisions:
