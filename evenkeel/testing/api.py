@@ -140,8 +140,8 @@ class Chaos:
         it, or if something else reverts it. Disruption budgets don't limit a patch. A new template reaches the pods
         as the workload's update strategy says. Leaving the block waits for up to 120 seconds until that rollout has
         finished, and the test fails if it has not, or has reached no pod. No pod is restarted to read a patched
-        ConfigMap or Secret: nest a `rolling-update` for that. As after `kubectl rollout undo`, the patched template
-        stays in the workload's revision history.
+        ConfigMap or Secret: nest a `rolling-update` for that. The rollback removes the patched template from the
+        history of a Deployment, StatefulSet or DaemonSet.
 
         The object must be cluster-scoped, a workload, or in the namespace of `app` or one of `disruption.namespaces`.
         The blast radius is computed for a workload's replicas and template, a Service's selector, a budget's limits, a

@@ -14,6 +14,7 @@ from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.selectors import matches
 from evenkeel.lab.lab import Lab
 from evenkeel.testing import Chaos
+from tests.lab.example import kubectl
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
 
@@ -50,3 +51,25 @@ def test_an_observed_rollout_is_over_when_its_block_ends(lab: Lab, chaos: Chaos)
         new = readiness(rest)
         assert new.keys().isdisjoint(old)
         assert sum(new.values()) == sum(old.values())
+
+
+@pytest.mark.parametrize(("namespace", "workload"), [("reference", "deployment/web"), ("kube-system", "ds/kube-proxy")])
+def test_a_patched_template_reaches_every_pod_and_leaves_no_revision(
+    lab: Lab, chaos: Chaos, namespace: str, workload: str
+) -> None:
+    def revisions() -> str:
+        return kubectl(lab, "get", "replicasets,controllerrevisions", f"-n{namespace}", "-oname")
+
+    before = revisions()
+    template = {"metadata": {"annotations": {"version": "patched"}}}
+    with chaos.patched(workload.replace("/", f"/{namespace}/"), {"spec": {"template": template}}):
+        assert revisions() != before
+    assert revisions() == before
+
+
+def test_a_bad_release_gets_stuck_and_leaves_no_revision(lab: Lab, chaos: Chaos) -> None:
+    before = kubectl(lab, "get", "replicasets", "-nreference", "-oname")
+    template = {"spec": {"containers": [{"name": "web", "image": "localhost/absent:1", "imagePullPolicy": "Never"}]}}
+    with chaos.patched("deployment/reference/web", {"spec": {"template": template}}, stuck=True):
+        pass
+    assert kubectl(lab, "get", "replicasets", "-nreference", "-oname") == before

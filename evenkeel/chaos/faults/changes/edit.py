@@ -9,13 +9,14 @@ from __future__ import annotations
 import os
 import re
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.faults.changes import revision_history
 from evenkeel.chaos.faults.pods.revisions import kept_pods
 from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
 from evenkeel.chaos.safety.state import refuse_foreign
@@ -62,6 +63,10 @@ class Edit(msgspec.Struct, frozen=True):
         if field in _SHARED_LISTS:
             return not _minus(_minus(new, old), now) and _minus(_minus(old, new), now) == _minus(old, new)
         return bool(now == new)
+
+    def has_new_template(self, current: Manifest) -> bool:
+        """Return whether each field of the pod template that was edited has its new value in `current`."""
+        return all(self.is_in_place(current, field) for field in fields(value_at(self.forward, TEMPLATE), TEMPLATE))
 
     def inverse(self, current: Manifest, field: Field = ()) -> Any:
         """Return the merge patch that undoes this edit in `current`, and keeps what others have changed elsewhere."""
@@ -121,8 +126,11 @@ def send(rest: Rest, path: str, current: Manifest, patch: Manifest, query: Mappi
 
 
 @rollback_action("undo-patch")
-def undo(cluster: Cluster, path: str, uid: str, edit_file: str) -> None:
-    """Undo a saved edit, unless its object is gone or another one has taken its name."""
+def undo(cluster: Cluster, path: str, uid: str, edit_file: str, revisions: Sequence[str] | None = None) -> None:
+    """Undo a saved edit, unless its object is gone or another one has taken its name.
+
+    `revisions` are the UIDs of a workload's revisions before the edit. With them, the one that it has added is deleted.
+    """
     rest = Rest.for_cluster(cluster)
     file = Path(edit_file)
     if not file.exists():
@@ -135,6 +143,8 @@ def undo(cluster: Cluster, path: str, uid: str, edit_file: str) -> None:
         is_stateful_set = (current["apiVersion"], current["kind"]) == ("apps/v1", "StatefulSet")
         if is_stateful_set and value_at(edit.forward, TEMPLATE):
             _force_rollback(rest, path)
+        if revisions is not None and value_at(edit.forward, TEMPLATE):
+            revision_history.remove(rest, path, revisions, edit.has_new_template)
     os.truncate(file, 0)  # this also works on a full disk
 
 

@@ -14,7 +14,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
-from evenkeel.chaos.faults.changes import edit
+from evenkeel.chaos.faults.changes import edit, revision_history
 from evenkeel.chaos.faults.changes.edit import Edit, Field, Manifest
 from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled, footprints
 from evenkeel.chaos.faults.disruption import Disruption
@@ -23,7 +23,7 @@ from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube import api_resources
@@ -107,8 +107,12 @@ class Patch(Fault):
         scope = APP_NAMESPACE if confined_to and named.namespace == confined_to else named.namespace
         resource = named.resource
         needed = [Permission(verb, resource.name, resource.group, scope, named.name) for verb in ("get", "patch")]
-        if named.kind == application.STATEFUL_SET and value_at(self._patch, edit.TEMPLATE):
-            needed.append(Permission("delete", "pods", "", scope))  # for the rollback
+        has_template = bool(value_at(self._patch, edit.TEMPLATE))
+        self._adds_revision = has_template and resource.group == "apps" and named.kind in revision_history.RESOURCES
+        if self._adds_revision:  # these are for the rollback
+            needed += allow("list delete", revision_history.RESOURCES[named.kind], "apps", scope)
+            if named.kind == application.STATEFUL_SET:
+                needed.append(Permission("delete", "pods", "", scope))
         self.requirements = Requirements(permissions=tuple(needed))
         namespace = named.name if named.kind == "Namespace" else named.namespace
         self.disruption = Disruption(
@@ -118,7 +122,7 @@ class Patch(Fault):
             namespaces=lambda _: [namespace] if namespace and not named.workload else [],
         )
         self.persistence = Persistence(self._lasts)
-        if named.workload and value_at(self._patch, edit.TEMPLATE):
+        if named.workload and has_template:
             self.finish = self._await_rollout
         elif stuck:
             raise ValueError(f"stuck=True needs a patch of a workload's template, and {named.name} gets none")
@@ -139,7 +143,9 @@ class Patch(Fault):
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         Edit().save(self._file)
-        arguments = {"path": self._named.path, "uid": self._uid, "edit_file": str(self._file)}
+        arguments: dict[str, Any] = {"path": self._named.path, "uid": self._uid, "edit_file": str(self._file)}
+        if self._adds_revision:
+            arguments["revisions"] = list(revision_history.revisions(context.rest, self._before))
         return rollback(edit.undo, f"restore {victim}", context.cluster, arguments)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

@@ -1,0 +1,60 @@
+"""Removes a patched template from a workload's history, so that `kubectl rollout undo` never returns to it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from typing import Any
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT
+from evenkeel.chaos.faults.pods.revisions import SCALE_DOWN_TIMEOUT_S
+from evenkeel.chaos.safety.rollback import RollbackError
+from evenkeel.kube.merging import value_at
+from evenkeel.kube.rest import Rest, resource_path
+
+Manifest = dict[str, Any]
+
+RESOURCES = {DEPLOYMENT: "replicasets", **dict.fromkeys(CONTROLLER_REVISION_KINDS, "controllerrevisions")}
+"""The resource of the group `apps` in which each kind of workload keeps its revisions."""
+POLL_S = 0.25
+
+
+def revisions(rest: Rest, workload: Manifest) -> dict[str, Manifest]:
+    """Return the revisions of a Deployment, StatefulSet or DaemonSet by their UIDs. Raises `RestError`."""
+    uid = workload["metadata"]["uid"]
+    return {
+        each["metadata"]["uid"]: each
+        for each in rest.items(_path(workload), Manifest)
+        if any(owner["uid"] == uid for owner in each["metadata"].get("ownerReferences", ()))
+    }
+
+
+def remove(rest: Rest, path: str, earlier: Collection[str], is_patched: Callable[[Manifest], bool]) -> None:
+    """Delete the patched revisions of the restored workload at `path`, except those with an `earlier` UID.
+
+    A ReplicaSet is deleted only when it has no pods. `is_patched` gets an object with a `spec.template`.
+
+    Raises:
+        RollbackError: The controller has not replaced those pods in time.
+        RestError: A request failed.
+    """
+    for _ in attempts(SCALE_DOWN_TIMEOUT_S, POLL_S):
+        workload = rest.get(path, Manifest)
+        if (value_at(workload, ("status", "observedGeneration")) or 0) < workload["metadata"]["generation"]:
+            continue  # the controller may still create the revision
+        patched = [
+            each
+            for uid, each in revisions(rest, workload).items()
+            if uid not in earlier and is_patched(each.get("data", each))
+        ]
+        if not any(value_at(each, (part, "replicas")) for each in patched for part in ("spec", "status")):
+            for each in patched:
+                rest.delete_by_uid(_path(workload, each["metadata"]["name"]), each["metadata"]["uid"])
+            return
+    raise RollbackError(
+        f"{path} still has pods of the patched template after {SCALE_DOWN_TIMEOUT_S:.0f} s: see its events"
+    )
+
+
+def _path(workload: Manifest, *names: str) -> str:
+    return resource_path(f"apps/v1/{RESOURCES[workload['kind']]}", workload["metadata"]["namespace"], *names)
