@@ -181,7 +181,9 @@ class Client(Figures, ABC):
                 raise NotMeasuredError("it makes no more calls; ask within its block")
             if (outcome := figures.succeeding(self._recorded(), asked)) is not None:
                 return outcome
-        raise NotMeasuredError(f"too few calls were made in {timeout_s:g} s")
+        raise NotMeasuredError(
+            f"fewer than {SUCCESS_THRESHOLD} calls ended in {timeout_s:g} s; make more calls a second"
+        )
 
     def _history(self, wait: bool) -> CallHistory:
         asked = time.monotonic()
@@ -345,7 +347,7 @@ def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTime
 
 
 def _unfinished_disruption() -> str:
-    """Return the name of a fault or change whose outage may be yet to come, such as a rollout, or an empty string."""
+    """Return the name of a kill, rollout or change that is still under way. It is empty if there is none."""
     runs = (run for run in runs_in_effect() if run.fault.is_transient or run.fault.finish)
     return next((run.experiment.name for run in runs if not run.recovered), "")
 

@@ -121,7 +121,7 @@ def succeeding(history: CallHistory, since: float) -> bool | None:
 
 
 def _require_own_recovery(span: Span) -> None:
-    """Raise `NotMeasuredError` if a rollback may have ended an outage, whose length then says nothing."""
+    """Raise `NotMeasuredError` if calls were still failing or hanging when a fault's rollback began."""
     for lifted in (fault.lifted for fault in span.faults if span.start < fault.lifted < span.end):
         for name, calls in by_name(span.history.between(span.start, span.end)).items():
             usual_s = median(call.duration_s for call in span.history.calls if call.name == name)
@@ -129,7 +129,7 @@ def _require_own_recovery(span: Span) -> None:
             if is_waiting or outages.is_failing(calls, lifted, outages.RESOLUTION_S):
                 raise NotMeasuredError(
                     f"{name} was still {'waiting' if is_waiting else 'failing'} when the fault was rolled back; "
-                    "keep the fault until that ends, with eventually(client.succeeding, within_s=...) in its block"
+                    "call eventually(client.succeeding, within_s=...) within the fault's block"
                 )
 
 
@@ -159,7 +159,7 @@ def _calls(span: Span) -> list[Call]:
     if history.ended_within and span.end >= history.end:
         raise NotMeasuredError(
             f"the client ended too early to see the outage of {history.ended_within}; "
-            "put its block around that one, or call wait_for_recovery() within it"
+            "put the client's block around the fault's, or call wait_for_recovery() before the client ends"
         )
     if not history.is_complete(span.end):
         raise NotMeasuredError("a call was still in flight when the client was interrupted")
