@@ -6,11 +6,10 @@ There are no controllers or kubelets, so objects stay as they were created and a
 from __future__ import annotations
 
 import secrets
-import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -19,6 +18,8 @@ import urllib3
 import yaml
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
+
+from evenkeel.base.ports import free_ports
 
 START_TIMEOUT_S = 300  # an idle machine needs about 5 s
 # These need controllers (for tokens and quota usage) or add defaults that the corpus already contains.
@@ -53,23 +54,23 @@ def running(flags: Sequence[str] = (), binaries: Path | None = None) -> Iterator
     binaries = binaries or prepare(lambda text: None).binaries
     with tempfile.TemporaryDirectory(prefix="evenkeel-apiserver-") as folder:
         home = Path(folder)
-        etcd_port = _free_port()
-        peer_port = _free_port()
-        port = _free_port()
+        etcd_port, peer_port, port = free_ports(3)
         (home / "service-accounts.key").write_bytes(_signing_key())
         token = secrets.token_hex(16)
         (home / "tokens.csv").write_text(f"{token},benchmark,1,system:masters\n")
-        processes: list[subprocess.Popen[bytes]] = []
+        programs = {
+            "etcd": _etcd_flags(home, etcd_port, peer_port),
+            "kube-apiserver": [*_apiserver_flags(home, etcd_port, port), *flags],
+        }
+        processes: dict[str, subprocess.Popen[bytes]] = {}
         try:
-            processes.append(_start(home, [f"{binaries}/etcd", *_etcd_flags(home, etcd_port, peer_port)]))
-            processes.append(
-                _start(home, [f"{binaries}/kube-apiserver", *_apiserver_flags(home, etcd_port, port), *flags])
-            )
+            for name, arguments in programs.items():
+                processes[name] = _start(home, [f"{binaries}/{name}", *arguments])
             server = _write_kubeconfig(home, port, token)
             _wait_until_ready(server, processes)
             yield server
         finally:
-            for process in processes:
+            for process in processes.values():
                 process.kill()  # its data is discarded anyway
                 process.wait()
 
@@ -124,12 +125,12 @@ def _write_kubeconfig(home: Path, port: int, token: str) -> Server:
     return Server(address, token, authority, file)
 
 
-def _wait_until_ready(server: Server, processes: list[subprocess.Popen[bytes]]) -> None:
+def _wait_until_ready(server: Server, processes: Mapping[str, subprocess.Popen[bytes]]) -> None:
     deadline = time.monotonic() + START_TIMEOUT_S
     while True:
-        if any(process.poll() is not None for process in processes) or time.monotonic() > deadline:
+        if problem := _start_problem(processes, deadline):
             logs = "\n".join(log.read_text()[-500:] for log in server.kubeconfig.parent.glob("*.log"))
-            raise RuntimeError(f"the API server did not come up within {START_TIMEOUT_S} s:\n{logs}")
+            raise RuntimeError(f"{problem}:\n{logs}")
         try:
             with urllib3.PoolManager(ca_certs=str(server.authority), retries=False, timeout=2) as pool:
                 headers = {"Authorization": f"Bearer {server.token}"}
@@ -140,13 +141,14 @@ def _wait_until_ready(server: Server, processes: list[subprocess.Popen[bytes]]) 
         time.sleep(0.2)
 
 
+def _start_problem(processes: Mapping[str, subprocess.Popen[bytes]], deadline: float) -> str:
+    for name, process in processes.items():
+        if process.poll() is not None:
+            return f"{name} exited with status {process.returncode}"
+    return f"the API server did not come up within {START_TIMEOUT_S} s" if time.monotonic() > deadline else ""
+
+
 def _signing_key() -> bytes:
     key = rsa.generate_private_key(public_exponent=65537, key_size=2048)
     no_encryption = serialization.NoEncryption()
     return key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.TraditionalOpenSSL, no_encryption)
-
-
-def _free_port() -> int:
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return int(listener.getsockname()[1])

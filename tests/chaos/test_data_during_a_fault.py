@@ -8,6 +8,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from evenkeel.base.ports import free_port
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import final_checks
@@ -61,7 +62,7 @@ def test_data_store_that_loses_writes_fails_the_experiment(
 
 
 def test_fault_is_not_injected_when_the_data_store_accepts_no_writes(api: FakeApi, settings: Settings) -> None:
-    unreachable = msgspec.structs.replace(settings, data_url=f"redis://127.0.0.1:{servers.free_port()}")
+    unreachable = msgspec.structs.replace(settings, data_url=f"redis://127.0.0.1:{free_port()}")
     result = runner.run("pod-kill", unreachable)
     assert result.verdict == "unknown"
     assert "does not accept writes: ConnectionError" in result.reason

@@ -20,6 +20,7 @@ import pytest
 import requests
 import yaml
 
+from evenkeel.base.ports import free_port
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.kube.registry import client, references
 from evenkeel.kube.snapshot.image_answers import Availability
@@ -42,11 +43,6 @@ def docker_config(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 def availability(image: str) -> Availability:
     return client.check_images([image])[image].availability
-
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
 
 
 @contextmanager

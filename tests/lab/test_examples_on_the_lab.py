@@ -12,7 +12,6 @@ import json
 import os
 import re
 import shlex
-import socket
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -23,6 +22,7 @@ from xml.etree import ElementTree
 import pytest
 import requests
 
+from evenkeel.base.ports import free_port
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.artifacts import renderers
 from evenkeel.lab import image_import, layout
@@ -79,8 +79,7 @@ def empty_volumes(lab: Lab) -> Iterator[None]:
 @contextmanager
 def prometheus(lab: Lab, data: Path) -> Iterator[str]:
     """Run a Prometheus with the examples' rule, and yield its URL."""
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        address = f"127.0.0.1:{free.getsockname()[1]}"
+    address = f"127.0.0.1:{free_port()}"
     command = [
         lab.spec.artifacts.programs["prometheus"],
         f"--config.file={DIRECTORY / 'prometheus' / 'prometheus.yml'}",

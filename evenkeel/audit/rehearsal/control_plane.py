@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import secrets
 import shutil
-import socket
 from collections.abc import Mapping
 from contextlib import AbstractContextManager, suppress
 from pathlib import Path
@@ -17,6 +16,7 @@ from evenkeel.audit.rehearsal.api import LOOPBACK, Api, RehearsalError
 from evenkeel.audit.rehearsal.processes import Processes, ProgramExitedError
 from evenkeel.audit.rehearsal.settling import settle
 from evenkeel.audit.rehearsal.state import ClusterState
+from evenkeel.base.ports import free_port
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.client import Client
@@ -223,10 +223,10 @@ class ControlPlane:
         (self._directory / "stages.yaml").write_text(kubelets.STAGES)
         for attempt in range(1, _PORT_ATTEMPTS + 1):
             try:
-                self._start_api_on(_free_port())
+                self._start_api_on(free_port())
                 break
             except RehearsalError as error:
-                # Another program can take the port before the API server binds it.
+                # A program that does not use `free_port` can take the port before the API server binds it.
                 if attempt == _PORT_ATTEMPTS or "address already in use" not in str(error):
                     raise
         self.state = ClusterState(self.api)
@@ -256,9 +256,3 @@ class ControlPlane:
         raise RehearsalError(
             f"the local API server was not ready after {_START_TIMEOUT_S:.0f} s; try again on a less busy machine"
         )
-
-
-def _free_port() -> int:
-    with socket.socket() as listener:
-        listener.bind((LOOPBACK, 0))
-        return int(listener.getsockname()[1])

@@ -12,10 +12,11 @@ from typing import Any
 import boto3
 from botocore.exceptions import BotoCoreError, ClientError
 
+from evenkeel.base.ports import free_ports
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.lab.systems.seaweedfs import PACKAGE
 from tests.chaos.data import servers
-from tests.chaos.data.servers import TIMEOUT_S, Server, free_ports
+from tests.chaos.data.servers import TIMEOUT_S, Server
 from tests.programs import conda_program
 
 ONE_COPY, TWO_COPIES = "000", "001"  # as SeaweedFS writes it: copies in other data centers, racks and servers

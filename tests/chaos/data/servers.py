@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import random
 import shutil
 import signal
 import socket
@@ -11,29 +10,14 @@ import subprocess
 import tempfile
 import threading
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from evenkeel.base.ports import free_port, free_ports
 from evenkeel.base.timing.waiting import attempts
 from tests.programs import Program, program
 
 TIMEOUT_S = 180.0  # generous, for busy machines
-
-
-def free_ports(count: int) -> list[int]:
-    """Return distinct free ports below the ephemeral range, where no outgoing connection can take them."""
-    ports: list[int] = []
-    with ExitStack() as held:
-        while len(ports) < count:
-            port = random.randrange(15_000, 30_000)
-            with suppress(OSError):
-                held.enter_context(socket.socket()).bind(("127.0.0.1", port))
-                ports.append(port)
-    return ports
-
-
-def free_port() -> int:
-    return free_ports(1)[0]
 
 
 class Link:

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import socket
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from evenkeel.kube.artifacts.products import ETCD
-from tests.chaos.etcd.local_etcd import NAMES, LocalEtcd
+from tests.chaos.etcd.local_etcd import LocalEtcd
 
 
 @pytest.fixture(scope="session")
@@ -24,19 +23,5 @@ def programs() -> Path:
 @pytest.fixture
 def local_etcd(programs: Path, tmp_path: Path) -> Iterator[LocalEtcd]:
     """Three members with a leader."""
-    with LocalEtcd(tmp_path, programs, _ports(2 * len(NAMES))) as running:
+    with LocalEtcd(tmp_path, programs) as running:
         yield running
-
-
-def _ports(count: int) -> int:
-    """Return the first of `count` consecutive free ports."""
-    for first in range(24790, 32000, count):  # none that begins like etcd's own
-        with socket.socket() as probe:
-            try:
-                for port in range(first, first + count):
-                    socket.create_server(("127.0.0.1", port)).close()
-            except OSError:
-                continue
-            probe.close()
-            return first
-    raise AssertionError("no free ports")

@@ -24,6 +24,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
+from evenkeel.base.ports import free_ports
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import EtcdUnavailableError
 from evenkeel.kube.clusters.cluster import CONTROL_PLANE, Capability, Cluster, CommandResult, Node
@@ -91,9 +92,10 @@ class LocalEtcd(Cluster):
     name = "stand"
     disposable = True
 
-    def __init__(self, root: Path, programs: Path, first_port: int) -> None:
+    def __init__(self, root: Path, programs: Path) -> None:
         self.root, self.programs, self.kubeconfig = root, programs, root / "no-kubeconfig"
-        self.ports = {name: first_port + 2 * i for i, name in enumerate(NAMES)}
+        self.ports = dict(zip(NAMES, free_ports(len(NAMES)), strict=True))
+        self._peer_ports = dict(zip(NAMES, free_ports(len(NAMES)), strict=True))
         self.interrupt_before = ""  # a part of a command: the next one that contains it is not run any more
         _make_certificates(root)
         self.kubelets: dict[str, Kubelet] = {}
@@ -208,9 +210,9 @@ class LocalEtcd(Cluster):
             f"data-dir={self.path(node, '/var/lib/etcd/data')}",
             f"listen-client-urls=https://127.0.0.1:{port}",
             f"advertise-client-urls=https://127.0.0.1:{port}",
-            f"listen-peer-urls=https://127.0.0.1:{port + 1}",
-            f"initial-advertise-peer-urls=https://127.0.0.1:{port + 1}",
-            "initial-cluster=" + ",".join(f"{n}=https://127.0.0.1:{p + 1}" for n, p in self.ports.items()),
+            f"listen-peer-urls=https://127.0.0.1:{self._peer_ports[node]}",
+            f"initial-advertise-peer-urls=https://127.0.0.1:{self._peer_ports[node]}",
+            "initial-cluster=" + ",".join(f"{n}=https://127.0.0.1:{p}" for n, p in self._peer_ports.items()),
             "initial-cluster-state=new",
             "heartbeat-interval=50",
             "election-timeout=500",

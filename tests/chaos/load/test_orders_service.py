@@ -5,7 +5,6 @@ from __future__ import annotations
 import itertools
 import json
 import os
-import socket
 import ssl
 import subprocess
 import sys
@@ -17,6 +16,7 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.ports import free_port
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
 from evenkeel.chaos.load import manifests, operations
 from evenkeel.chaos.load.scenarios import retries
@@ -77,9 +77,7 @@ def store(tmp_path: Path) -> Iterator[Store]:
 
 def order_during_crashes(store: Store, folder: Path, mode: str) -> dict[str, float]:
     """Send orders while the service is killed and restarted three times. Return the counts of their outcomes."""
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
+    port = free_port()
     environment = {
         **os.environ,
         "ACCOUNT": str(folder),

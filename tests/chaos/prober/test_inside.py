@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.ports import free_port
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import build
@@ -137,9 +138,7 @@ def test_each_bad_response_has_its_own_outcome(
 
 
 def test_closed_port_is_refused(names: FakeDns, tmp_path: Path) -> None:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        port = listener.getsockname()[1]
-    _, samples = run(http(port), names.resolver(tmp_path))
+    _, samples = run(http(free_port()), names.resolver(tmp_path))
     assert outcomes(samples) == {Outcome.REFUSED}
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.ports import free_ports
 from evenkeel.base.timing.waiting import attempts
 from tests import apiserver, programs
 from tests.adversarial.secrets.authority import Authority
@@ -35,7 +36,7 @@ def environment(tmp_path_factory: pytest.TempPathFactory) -> Iterator[AccessEnvi
     with ExitStack() as stack:
         server = stack.enter_context(apiserver.running(*(f"--{flag}={folder / file}" for flag, file in files.items())))
         server.kubectl("create", "namespace", "traced")
-        http, https, socks = _free_ports(3)
+        http, https, socks = free_ports(3)
         config = folder / "tinyproxy.conf"
         log = folder / "proxies.log"
         config.write_text(f"Port {http}\nListen 127.0.0.1\nMaxClients 500\nLogLevel Connect\nBasicAuth bob hunter2\n")
@@ -49,11 +50,6 @@ def environment(tmp_path_factory: pytest.TempPathFactory) -> Iterator[AccessEnvi
             stack.enter_context(_listening(package, port, arguments, log))
         proxies = {"HTTP": f"127.0.0.1:{http}", "TLS": f"127.0.0.1:{https}", "SOCKS": f"127.0.0.1:{socks}"}
         yield AccessEnvironment(server, folder, authority, server.service_account_token("traced", "robot"), proxies)
-
-
-def _free_ports(count: int) -> list[int]:
-    with ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
 
 
 @contextmanager

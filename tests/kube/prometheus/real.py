@@ -14,6 +14,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+from evenkeel.base.ports import free_port
 from evenkeel.base.timing.waiting import attempts
 from tests import apiserver
 from tests.programs import program
@@ -46,8 +47,7 @@ def prometheus(home: Path, config: dict[str, Any], web: dict[str, Any] | None = 
     binary = program(["prometheus"], "prometheus", "usr/bin/prometheus")
     (home / "prometheus.yml").write_text(json.dumps(config))
     (home / "web.yml").write_text(json.dumps(web or {}))
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    port = free_port()
     files = ["--config.file=prometheus.yml", "--web.config.file=web.yml", "--storage.tsdb.path=data"]
     command, log = [binary.path, f"--web.listen-address=127.0.0.1:{port}", *files], home / "log"
     with (

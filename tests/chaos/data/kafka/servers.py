@@ -10,9 +10,10 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.ports import free_ports
 from evenkeel.kube.artifacts.cache import atomic_directory, cache_root, key
 from evenkeel.lab.artifacts import java
-from tests.chaos.data.servers import Link, Server, free_ports
+from tests.chaos.data.servers import Link, Server
 
 CLUSTER = "ZXZlbmtlZWwgdGVzdHMuLg"  # 16 bytes in base64
 SESSION_TIMEOUT_MS = 2000  # after which the controller considers a broker dead
