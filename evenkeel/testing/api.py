@@ -153,7 +153,9 @@ class Chaos:
             patch: A JSON merge patch: None removes a field, and a list replaces the whole list.
             app: An application that must be healthy before and after. The default is the patched workload, or else
                 that of `--app`.
-            stuck: If True, the new template is a bad release, and its rollout must not have finished at the end.
+            stuck: If True, the new template is a bad release. Leaving the block waits until a new pod crashes
+                repeatedly or lacks its image or configuration, or until one is unready after 120 seconds without
+                progress. The test fails if the rollout finishes.
 
         Raises:
             ValueError: `name` is malformed, or `stuck` is given for a patch without a template.

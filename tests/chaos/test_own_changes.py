@@ -20,10 +20,12 @@ import pytest
 from msgspec import to_builtins
 from msgspec.structs import replace
 
+from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import stop_conditions
-from evenkeel.chaos.faults.changes import edit
+from evenkeel.chaos.faults.changes import edit, rollout
 from evenkeel.chaos.faults.changes.observed import ObservedChange
 from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.fault import Timing
@@ -44,6 +46,10 @@ NODE = "/api/v1/nodes/a"
 LABELS = {"app": "web", "tier": "front"}
 CONTAINERS = {"containers": [{"name": "web", "image": "web:1"}], "automountServiceAccountToken": False}
 NEW_TEMPLATE = {"template": {"metadata": {"annotations": {"version": "2"}}}}
+DB = {
+    "selector": {"matchLabels": {"app": "db"}},
+    "template": {"metadata": {"labels": {"app": "db"}}, "spec": CONTAINERS},
+}
 UNDO_NEWEST = """
 import pathlib, sys
 from evenkeel.chaos.safety import journal, rollback
@@ -275,10 +281,7 @@ def test_a_taint_that_others_add_outlasts_the_rollback(shop: Shop, chaos: Chaos)
 def test_the_rollback_of_a_stateful_set_deletes_only_its_stuck_pod(
     shop: Shop, cluster: Settings, tmp_path: Path
 ) -> None:
-    template = {"metadata": {"labels": {"app": "db"}}, "spec": CONTAINERS}
-    path = shop.create(
-        "apps/v1/statefulsets", "db", spec={"selector": {"matchLabels": {"app": "db"}}, "template": template}
-    )
+    path = shop.create("apps/v1/statefulsets", "db", spec=DB)
     before = shop.read(path)
     edit.Edit.between(before, edit.send(shop.rest, path, before, {"spec": NEW_TEMPLATE})).save(tmp_path / "edit")
     shop.rest.merge(f"{path}/status", {"status": {"observedGeneration": 3, "updateRevision": "old"}})
@@ -415,9 +418,32 @@ def test_a_template_that_reaches_no_pod_is_unproven(
     assert result()["verdict"] == "unknown"
 
 
+@contextmanager
+def half_rolled_out(shop: Shop, chaos: Chaos, *, stuck: bool) -> Iterator[str]:
+    """Yield a Ready pod of a patched template whose rollout has not finished. The controller resumes afterwards."""
+    patch = chaos.patched(f"deploy/{shop.app}", {"spec": NEW_TEMPLATE}, stuck=stuck)
+    shop.rest.merge(f"{shop.deployment}/status", {"status": {"observedGeneration": 2}})
+    with suppress(Failed), ExitStack() as until_the_end, patch:
+        shop.roll_out()
+        shop.rest.merge(f"{shop.deployment}/status", {"status": {"updatedReplicas": 1}})
+        yield shop.pods()[0]
+        until_the_end.enter_context(shop.controlled())
+
+
+def waiting(reason: str) -> dict[str, Any]:
+    container = {"name": "web", "state": {"waiting": {"reason": reason}}}
+    return {"status": {"conditions": [{"type": "Ready", "status": "False"}], "containerStatuses": [container]}}
+
+
 @pytest.mark.parametrize(
-    ("finishes", "stuck", "passes"),
-    [(True, False, True), (False, False, False), (False, True, True), (True, True, False)],
+    ("finishes", "ready", "stuck", "passes"),
+    [
+        (True, True, False, True),
+        (False, True, False, False),
+        (False, False, True, True),
+        (False, True, True, False),
+        (True, True, True, False),
+    ],
 )
 def test_the_rollout_of_a_patched_template_must_end_as_expected(
     shop: Shop,
@@ -425,17 +451,50 @@ def test_the_rollout_of_a_patched_template_must_end_as_expected(
     result: Callable[[], Any],
     monkeypatch: pytest.MonkeyPatch,
     finishes: bool,
+    ready: bool,
     stuck: bool,
     passes: bool,
 ) -> None:
     monkeypatch.setattr(Patch, "timing", Timing(observe_s=(0, 1), settle_s=0))
-    patch = chaos.patched(f"deploy/{shop.app}", {"spec": NEW_TEMPLATE}, stuck=stuck)
-    shop.rest.merge(f"{shop.deployment}/status", {"status": {"observedGeneration": 2}})
-    with suppress(Failed), ExitStack() as until_the_end, patch:
-        shop.roll_out()
-        shop.rest.merge(f"{shop.deployment}/status", {"status": {"updatedReplicas": 2 if finishes else 1}})
-        until_the_end.enter_context(shop.controlled())
+    with half_rolled_out(shop, chaos, stuck=stuck) as pod:
+        if finishes:
+            shop.rest.merge(f"{shop.deployment}/status", {"status": {"updatedReplicas": 2}})
+        if not ready:
+            shop.rest.merge(f"{pod}/status", waiting("ContainerCreating"))
     assert (result()["verdict"] == "pass") == passes
+
+
+@pytest.mark.parametrize(("reason", "verdict"), [("ContainerCreating", "unknown"), ("ImagePullBackOff", "pass")])
+def test_a_rollout_that_would_finish_after_its_block_is_stuck_only_if_a_pod_has_failed(
+    shop: Shop, chaos: Chaos, result: Callable[[], Any], monkeypatch: pytest.MonkeyPatch, reason: str, verdict: str
+) -> None:
+    monkeypatch.setattr(Patch, "timing", Timing(observe_s=(0, 30), settle_s=0))
+    finish = threading.Timer(3, shop.rest.merge, (f"{shop.deployment}/status", {"status": {"updatedReplicas": 2}}))
+    with half_rolled_out(shop, chaos, stuck=True) as pod:
+        shop.rest.merge(f"{pod}/status", waiting(reason))
+        finish.start()
+    finish.cancel()
+    assert result()["verdict"] == verdict
+
+
+def test_a_patch_that_starts_no_rollout_is_not_stuck(shop: Shop, accepting: Chaos) -> None:
+    patch = accepting.patched(f"deploy/{shop.app}", {"spec": {**NEW_TEMPLATE, "replicas": 0}}, stuck=True)
+    with shop.controlled(), pytest.raises(Failed, match="starts no rollout"), patch:
+        pass
+
+
+@pytest.mark.parametrize(
+    ("strategy", "finished"),
+    [({}, False), ({"rollingUpdate": {"partition": 1}}, True), ({"type": "OnDelete"}, True)],
+)
+def test_a_stateful_set_has_not_finished_between_the_updates_of_two_pods(
+    shop: Shop, cluster: Settings, strategy: Any, finished: bool
+) -> None:
+    path = shop.create("apps/v1/statefulsets", "db", spec={**DB, "replicas": 2, "updateStrategy": strategy})
+    counts = dict.fromkeys(("replicas", "readyReplicas", "availableReplicas"), 2)
+    shop.rest.merge(f"{path}/status", {"status": {"observedGeneration": 1, "updatedReplicas": 1, **counts}})
+    context = ExperimentContext(cluster.open_cluster(), shop.rest, [Application("StatefulSet", shop.namespace, "db")])
+    assert rollout.has_finished(context) == finished
 
 
 def test_a_client_that_ends_within_an_observed_change_has_no_figures(shop: Shop, chaos: Chaos) -> None:

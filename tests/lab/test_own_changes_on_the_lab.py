@@ -73,3 +73,10 @@ def test_a_bad_release_gets_stuck_and_leaves_no_revision(lab: Lab, chaos: Chaos)
     with chaos.patched("deployment/reference/web", {"spec": {"template": template}}, stuck=True):
         pass
     assert kubectl(lab, "get", "replicasets", "-nreference", "-oname") == before
+
+
+def test_a_good_release_is_not_stuck_however_short_its_block(chaos: Chaos) -> None:
+    template = {"metadata": {"annotations": {"version": "good"}}}
+    release = chaos.patched("deployment/reference/web", {"spec": {"template": template}}, stuck=True)
+    with pytest.raises(pytest.fail.Exception, match="has finished despite stuck=True"), release:
+        pass

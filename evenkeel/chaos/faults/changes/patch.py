@@ -13,8 +13,8 @@ import msgspec
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
-from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
-from evenkeel.chaos.faults.changes import edit, revision_history
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
+from evenkeel.chaos.faults.changes import edit, revision_history, rollout
 from evenkeel.chaos.faults.changes.edit import Edit, Field, Manifest
 from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled, footprints
 from evenkeel.chaos.faults.disruption import Disruption
@@ -31,7 +31,6 @@ from evenkeel.kube.api_resources import ApiResource
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.merging import value_at, with_value
 from evenkeel.kube.rest import Rest, RestError, retry_on_conflict
-from evenkeel.model.simulation.controllers.revisions import revision_of
 
 PATCHED = "patched"
 POLL_S = 0.5
@@ -83,7 +82,7 @@ class NamedObject:
 class Patch(Fault):
     """An object is patched for the length of a block. An instance runs once.
 
-    A workload's new template must roll out before the rollback, or must not if it is expected to get `stuck`.
+    A workload's new template must roll out before the rollback, or be seen to stall if it is expected to get `stuck`.
     """
 
     title = "patch an object"
@@ -174,15 +173,16 @@ class Patch(Fault):
         """Raise `ClusterError` unless the rollout of a new template ends as the test expects."""
         workload = self._named.workload
         if not (workload and self._old_revisions) or value_at(self._after, ("spec", "replicas")) == 0:
+            if self._stuck:
+                raise UnprovenError(f"the patch of {victim} starts no rollout that could get stuck; check its values")
             return
         self._await_new_revision(context, victim, end)
         if self._stuck:
-            if not is_rolling_out(context.about(workload).workload()):
-                raise UnprovenError(f"the rollout of {victim} has finished despite stuck=True; check the patch")
+            rollout.await_stall(context.about(workload), self._old_revisions, end)
             return
         for _ in attempts(end.timeout_s, POLL_S):
             end.check()
-            if not is_rolling_out(context.about(workload).workload()):
+            if rollout.has_finished(context.about(workload)):
                 return
         raise ClusterError(
             f"the rollout of {victim} has not finished after {end.timeout_s:g} s; see its events, "
@@ -201,9 +201,9 @@ class Patch(Fault):
         )
 
     def _revisions(self, context: ExperimentContext) -> set[str]:
-        """Return the revisions of the workload's pods. If its controller labels none, each pod counts as one."""
+        """Return the revisions of the workload's pods."""
         pods = context.about(app).app_pods() if (app := self._named.workload) else []
-        return {revision_of(pod.labels) or pod.metadata.uid for pod in pods}
+        return set(map(rollout.revision, pods))
 
     def _lasts(self, context: ExperimentContext, victim: Victim) -> bool:
         current = context.rest.find(self._named.path, Manifest)
@@ -268,7 +268,7 @@ class Patch(Fault):
 def _have_rolled_out(observation: Observation) -> bool:
     context = observation.context
     try:
-        return not any(is_rolling_out(context.about(app).workload()) for app in context.applications)
+        return all(rollout.has_finished(context.about(app)) for app in context.applications)
     except RestError:
         return False
 
