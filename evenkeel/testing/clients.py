@@ -89,7 +89,12 @@ class Figures:
 
     @property
     def success_rate(self) -> float:
-        """The share of successes, from 0 to 1. Calls that were not made while another hung count against it."""
+        """The share of successes, from 0 to 1. Calls that were not made while another hung count against it.
+
+        If calls failed or hung until a fault's rollback, it is not measured when the time around the fault would more
+        than halve the share of failures. It still depends on how long the block lasts: to show that an outage ends by
+        itself, assert on `max_outage_s`.
+        """
         __tracebackhide__ = True
         return self._figure("success_rate", figures.success_rate)
 
@@ -105,13 +110,17 @@ class Figures:
 
     @property
     def p50_s(self) -> float:
-        """The median duration of the successful calls, in seconds."""
+        """The median duration of the successful calls, in seconds. It has the same limits as `p99_s`."""
         __tracebackhide__ = True
         return self._figure("p50_s", partial(figures.latency_s, share=0.5))
 
     @property
     def p99_s(self) -> float:
-        """The seconds that 99% of the successes did not exceed. One that hung also counts for each that it held up."""
+        """The seconds that 99% of the successes did not exceed. One that hung also counts for each that it held up.
+
+        It is not measured if it depends on a call that hung until a fault's rollback. It says nothing about calls that
+        failed or timed out, so assert on `failed` too.
+        """
         __tracebackhide__ = True
         return self._figure("p99_s", partial(figures.latency_s, share=0.99))
 

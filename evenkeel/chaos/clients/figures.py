@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from itertools import accumulate, pairwise
 from statistics import fmean, median
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from evenkeel.chaos.clients.outages import longest_silence
 from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
@@ -19,6 +20,8 @@ from evenkeel.chaos.history.poll_history import NEVER
 
 JITTER_S = 0.25  # by which a busy machine may delay a call
 STEADY_S = 2.0  # for which calls must succeed, because one success also occurs within a partial outage
+MAX_DILUTION = 2  # of a fault's share of failures; so a success rate of at most 0.5 is never refused
+RECOVERY_HINT = "call eventually(client.succeeding, within_s=...) within the fault's block"
 MORE_CALLS_HINT = "make more calls a second, or let the block last longer"
 
 
@@ -77,18 +80,40 @@ def succeeded(span: Span) -> int:
 def success_rate(span: Span) -> float:
     """Return the share of successes among the calls that were made, or that a hanging call kept from being made.
 
-    Without the latter, a service that hangs for half of the time would seem to fail hardly any call.
+    Without the latter, a service that hangs for half of the time would seem to fail hardly any call. An outage that
+    only a rollback has ended must not be diluted by the time around its fault. A low rate is thus always measured.
     """
     _require_no_stall(span.history, span.start, span.end)
-    weighted = _weighted_calls(span)
-    return sum(call.ok for call, _ in weighted) / sum(weight for _, weight in weighted)
+    weighted, released = _weighted_calls(span), _released_calls(span)
+    rate = _rate(weighted, released)
+    for fault in _lifted_faults(span):
+        within = [
+            (call, weight) for call, weight in weighted if fault.injected <= call.end and call.start < fault.lifted
+        ]
+        if within and 1 - _rate(within, released) > MAX_DILUTION * (1 - rate):
+            _require_own_recovery(replace(span, faults=[fault]), f"{RECOVERY_HINT}, or let that block last longer")
+    return rate
+
+
+def _rate(weighted: Sequence[tuple[Call, int]], released: Collection[Call]) -> float:
+    return sum(call.ok and call not in released for call, _ in weighted) / sum(weight for _, weight in weighted)
 
 
 def latency_s(span: Span, share: float) -> float:
-    """Return the seconds that `share` (0 to 1) of the successes did not exceed, corrected for coordinated omission."""
-    if durations := sorted(call.duration_s for call, weight in _weighted_calls(span) if call.ok for _ in range(weight)):
-        return quantile(durations, share)
-    raise NotMeasuredError(f"no call succeeded ({outages.describe_failures(_calls(span))})")
+    """Return the seconds that `share` (0 to 1) of the successes did not exceed, corrected for coordinated omission.
+
+    A call that a rollback has released might have taken any time, and so counts as slower than all others.
+    """
+    successes = [call for call, weight in _weighted_calls(span) if call.ok for _ in range(weight)]
+    if not successes:
+        raise NotMeasuredError(f"no call succeeded ({outages.describe_failures(_calls(span))})")
+    released = _released_calls(span)
+    seconds = quantile(sorted(NEVER if call in released else call.duration_s for call in successes), share)
+    if seconds == NEVER:
+        raise NotMeasuredError(
+            f"it depends on calls that were still waiting when the fault was rolled back; {RECOVERY_HINT}"
+        )
+    return seconds
 
 
 def max_outage_s(span: Span) -> float:
@@ -120,17 +145,37 @@ def succeeding(history: CallHistory, since: float) -> bool | None:
     return not any(outages.is_failing(named, history.end, STEADY_S) for named in by_name(history.calls).values())
 
 
-def _require_own_recovery(span: Span) -> None:
+def _lifted_faults(span: Span) -> list[FaultTimes]:
+    return [fault for fault in span.faults if span.start < fault.lifted < span.end]
+
+
+def _released_calls(span: Span) -> set[Call]:
+    """Return the successes that hung until a rollback. Under a delay, others have taken as long without its help."""
+    released: set[Call] = set()
+    for fault in _lifted_faults(span):
+        for calls in by_name(span.history.calls).values():
+            usual_s = median(call.duration_s for call in calls)
+            unaided = [call.duration_s for call in calls if call.ok and fault.injected <= call.end <= fault.lifted]
+            explained_s = max(unaided, default=0.0) + outages.RESOLUTION_S
+            waiting = [call for call in calls if _is_waiting(call, fault.lifted, usual_s)]
+            released.update(call for call in waiting if call.ok and call.duration_s > explained_s)
+    return released
+
+
+def _require_own_recovery(span: Span, hint: str = RECOVERY_HINT) -> None:
     """Raise `NotMeasuredError` if calls were still failing or hanging when a fault's rollback began."""
-    for lifted in (fault.lifted for fault in span.faults if span.start < fault.lifted < span.end):
+    for lifted in (fault.lifted for fault in _lifted_faults(span)):
         for name, calls in by_name(span.history.between(span.start, span.end)).items():
             usual_s = median(call.duration_s for call in span.history.calls if call.name == name)
-            is_waiting = any(call.start < lifted < call.end and _is_late(call.duration_s, usual_s) for call in calls)
+            is_waiting = any(_is_waiting(call, lifted, usual_s) for call in calls)
             if is_waiting or outages.is_failing(calls, lifted, outages.RESOLUTION_S):
                 raise NotMeasuredError(
-                    f"{name} was still {'waiting' if is_waiting else 'failing'} when the fault was rolled back; "
-                    "call eventually(client.succeeding, within_s=...) within the fault's block"
+                    f"{name} was still {'waiting' if is_waiting else 'failing'} when the fault was rolled back; {hint}"
                 )
+
+
+def _is_waiting(call: Call, at: float, usual_s: float) -> bool:
+    return call.start < at < call.end and _is_late(call.duration_s, usual_s)
 
 
 def _is_late(duration_s: float, usual_s: float) -> bool:

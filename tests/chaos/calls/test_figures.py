@@ -19,6 +19,8 @@ TIMES = FaultTimes(
     started=0, injected=10, proven=12, rollback_started=20, rollback_finished=21, healthy=24, effects_ended=25
 )
 FAULT = SimpleNamespace(times=TIMES)
+FREEZE = replace(TIMES, lifted=TIMES.rollback_started)
+FROZEN = SimpleNamespace(times=FREEZE)
 FIGURES = {"failed", "errors", "succeeded", "success_rate", "max_outage_s", "p50_s", "p99_s"}
 
 
@@ -75,17 +77,49 @@ def test_an_outage_that_outlasts_the_fault_counts_in_full_and_a_later_one_does_n
         pytest.param(calls(fails=lambda at: 10 <= at < 20.5), {"max_outage_s"}, id="total"),
         pytest.param(calls(fails=lambda at: 10 <= at < 20 and at % 0.5 == 0), {"max_outage_s"}, id="partial"),
         pytest.param(
-            [*calls(0, 17), Call("get", 17, 3.5), *calls(21)], {"max_outage_s", "failed", "errors"}, id="hung"
+            [*calls(0, 17), Call("get", 17, 3.5), *calls(21)], {"max_outage_s", "failed", "errors", "p99_s"}, id="hung"
         ),
         pytest.param(calls(fails=lambda at: 10 <= at < 18), set(), id="over before"),
         pytest.param(calls(fails=lambda at: 20.1 <= at < 23), set(), id="caused by it"),
     ],
 )
 def test_an_outage_that_the_rollback_ends_has_no_length(made: list[Call], expected: set[str]) -> None:
-    freeze = replace(TIMES, lifted=TIMES.rollback_started)
-    client = figures(made, faults=[freeze])
-    assert unmeasured(client) == unmeasured(client.during(SimpleNamespace(times=freeze))) == expected
+    client = figures(made, faults=[FREEZE])
+    assert unmeasured(client) - {"success_rate"} == unmeasured(client.during(FROZEN)) == expected
     assert unmeasured(figures(made, faults=[TIMES])) == set()
+
+
+@pytest.mark.parametrize(
+    "made",
+    [
+        pytest.param(calls(0, 200, fails=lambda at: 10 <= at < 20), id="total"),
+        pytest.param(calls(0, 200, fails=lambda at: 10 <= at < 20 and at % 0.5 == 0), id="partial"),
+        pytest.param([*calls(0, 10), Call("get", 10, 10.5), *calls(21, 200)], id="hung"),
+    ],
+)
+def test_the_time_around_a_fault_does_not_dilute_an_outage_that_the_rollback_ends(made: list[Call]) -> None:
+    assert "success_rate" in unmeasured(figures(made, faults=[FREEZE]))
+    assert figures(made, faults=[FREEZE]).during(FROZEN).success_rate < 0.9
+    slow_recovery = SimpleNamespace(times=replace(FREEZE, effects_ended=150))
+    assert "success_rate" in unmeasured(figures(made).during(slow_recovery))
+
+
+def test_an_outage_that_ends_by_itself_has_a_success_rate() -> None:
+    assert figures(calls(fails=lambda at: 10 <= at < 14), faults=[FREEZE]).success_rate == 0.9
+
+
+def test_a_test_can_show_that_calls_fail_until_the_rollback() -> None:
+    assert figures(calls(fails=lambda at: 10 <= at < 24), faults=[FREEZE]).during(FROZEN).success_rate < 0.1
+
+
+def test_a_call_that_the_rollback_releases_is_no_success_even_if_it_held_up_no_other() -> None:
+    assert figures([*calls(), Call("get", 15.05, 5.5)], faults=[FREEZE]).during(FROZEN).success_rate < 1
+
+
+def test_a_delay_has_a_latency_but_a_longer_hang_until_the_rollback_has_none() -> None:
+    delayed = [*calls(0, 10), *(Call("get", at, 3) for at in (10, 13))]
+    assert figures([*delayed, Call("get", 16, 3), Call("get", 19, 3), *calls(22)]).during(FROZEN).p99_s == 3
+    assert "p99_s" in unmeasured(figures([*delayed, Call("get", 16, 4.5), *calls(21)]).during(FROZEN))
 
 
 def test_a_client_that_ends_within_a_rollout_has_figures_only_for_earlier_faults() -> None:
