@@ -25,13 +25,15 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import stop_conditions
-from evenkeel.chaos.faults.changes import edit, rollout
+from evenkeel.chaos.faults.changes import edit, revision_history, rollout
 from evenkeel.chaos.faults.changes.observed import ObservedChange
 from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.fault import Timing
+from evenkeel.chaos.faults.pods import controller_revisions
 from evenkeel.chaos.history import follower
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.monitor import Condition
+from evenkeel.chaos.safety.rollback import RollbackError
 from evenkeel.kube import api_resources
 from evenkeel.kube.access import ClusterError
 from evenkeel.kube.rest import Rest, resource_path
@@ -295,6 +297,44 @@ def test_the_rollback_of_a_stateful_set_deletes_only_its_stuck_pod(
         edit.undo(cluster.open_cluster(), path, before["metadata"]["uid"], str(tmp_path / "edit"))
     assert shop.read(path)["spec"] == before["spec"]
     assert set(pods.values()) - set(shop.pods()) == {pods["db-1"]}
+
+
+def with_a_patched_pod(shop: Shop, kind: str, **spec: Any) -> tuple[str, str]:
+    """Create a restored workload with one revision, labelled as by its controller. Return it and its Ready pod."""
+    path = shop.create(f"apps/v1/{kind.lower()}s", "db", spec=DB | spec)
+    shop.rest.merge(f"{path}/status", {"status": {"observedGeneration": 1}})
+    uid = shop.read(path)["metadata"]["uid"]
+    owned = {"ownerReferences": [{"apiVersion": "apps/v1", "kind": kind, "name": "db", "uid": uid, "controller": True}]}
+    labels = {"controller-revision-hash": "new" if kind == "DaemonSet" else "db-new"}
+    metadata = {"name": "db-new", "labels": labels if kind == "DaemonSet" else {}, **owned}
+    shop.create("apps/v1/controllerrevisions", metadata=metadata, revision=2, data={"spec": NEW_TEMPLATE})
+    pod = shop.create("pods", "db-0", metadata={"name": "db-0", "labels": labels, **owned}, spec=CONTAINERS)
+    shop.rest.merge(f"{pod}/status", {"status": {"phase": "Running", **READY}})
+    return path, pod
+
+
+@pytest.mark.parametrize("kind", ["StatefulSet", "DaemonSet"])
+def test_a_patched_revision_is_deleted_only_after_its_pods(
+    shop: Shop, monkeypatch: pytest.MonkeyPatch, kind: str
+) -> None:
+    monkeypatch.setattr(controller_revisions, "POD_TIMEOUT_S", 0.2)
+    path, pod = with_a_patched_pod(shop, kind)
+    with pytest.raises(RollbackError):
+        revision_history.remove(shop.rest, path, (), lambda _: True)
+    assert revision_history.revisions(shop.rest, shop.read(path))
+    shop.rest.delete(pod)
+    revision_history.remove(shop.rest, path, (), lambda _: True)
+    assert not revision_history.revisions(shop.rest, shop.read(path))
+
+
+@pytest.mark.parametrize("strategy", [{"type": "OnDelete"}, {"rollingUpdate": {"partition": 1}}])
+def test_the_rollback_does_not_wait_for_a_pod_that_nothing_replaces(
+    shop: Shop, monkeypatch: pytest.MonkeyPatch, strategy: Any
+) -> None:
+    monkeypatch.setattr(controller_revisions, "POD_TIMEOUT_S", 0.2)
+    path, pod = with_a_patched_pod(shop, "StatefulSet", updateStrategy=strategy)
+    revision_history.remove(shop.rest, path, (), lambda _: True)
+    assert (revision_history.revisions(shop.rest, shop.read(path)), pod in shop.pods()) == ({}, True)
 
 
 def test_another_process_can_undo_the_patch_from_the_journal(shop: Shop, chaos: Chaos, cluster: Settings) -> None:

@@ -19,6 +19,33 @@ from tests.lab.example import kubectl
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
 
 WEB = resource_path("apps/v1/deployments", "reference", "web")
+SLEEPERS = """
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: sleepers, namespace: reference}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: sleepers}}
+  serviceName: sleepers
+  template:
+    metadata: {labels: {app: sleepers}}
+    spec:
+      automountServiceAccountToken: false
+      securityContext: {runAsUser: 1000}
+      terminationGracePeriodSeconds: 1
+      containers: [{name: sleeper, image: "IMAGE", args: [pause]}]
+"""
+
+
+@pytest.fixture(scope="module")
+def _sleepers(lab: Lab) -> Iterator[None]:
+    image = kubectl(lab, "get", "-nreference", "deployment/web", "-ojsonpath={.spec.template.spec.containers[0].image}")
+    kubectl(lab, "apply", manifest=SLEEPERS.replace("IMAGE", image))
+    try:
+        kubectl(lab, "rollout", "status", "-nreference", "sts/sleepers", "--timeout=120s")
+        yield
+    finally:
+        kubectl(lab, "delete", "--cascade=foreground", manifest=SLEEPERS)
 
 
 @pytest.fixture
@@ -53,7 +80,11 @@ def test_an_observed_rollout_is_over_when_its_block_ends(lab: Lab, chaos: Chaos)
         assert sum(new.values()) == sum(old.values())
 
 
-@pytest.mark.parametrize(("namespace", "workload"), [("reference", "deployment/web"), ("kube-system", "ds/kube-proxy")])
+@pytest.mark.usefixtures("_sleepers")
+@pytest.mark.parametrize(
+    ("namespace", "workload"),
+    [("reference", "deployment/web"), ("reference", "sts/sleepers"), ("kube-system", "ds/kube-proxy")],
+)
 def test_a_patched_template_reaches_every_pod_and_leaves_no_revision(
     lab: Lab, chaos: Chaos, namespace: str, workload: str
 ) -> None:
@@ -65,6 +96,7 @@ def test_a_patched_template_reaches_every_pod_and_leaves_no_revision(
     with chaos.patched(workload.replace("/", f"/{namespace}/"), {"spec": {"template": template}}):
         assert revisions() != before
     assert revisions() == before
+    assert "patched" not in kubectl(lab, "get", "pods", f"-n{namespace}", "-ojsonpath={..annotations.version}")
 
 
 def test_a_bad_release_gets_stuck_and_leaves_no_revision(lab: Lab, chaos: Chaos) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import time
+from collections.abc import Callable
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import STATEFUL_SET, Application, exists, workload
@@ -40,7 +41,12 @@ def remove(rest: Rest, app: Application, tag: str) -> None:
 
 
 def replace_pods(rest: Rest, app: Application, tag: str) -> None:
-    """Wait until a reverted test revision has no pods. A StatefulSet waits for an unready one, so that is deleted.
+    """Wait until the reverted test revision with this tag has no pods, as `await_replacement` does."""
+    await_replacement(rest, app, lambda pod: pod.annotations.get(TAG_ANNOTATION) == tag)
+
+
+def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod], bool]) -> None:
+    """Wait until no pod has a reverted template. A StatefulSet waits for an unready one, so that is deleted.
 
     Raises:
         RollbackError: No pod was replaced for `POD_TIMEOUT_S`.
@@ -56,7 +62,7 @@ def replace_pods(rest: Rest, app: Application, tag: str) -> None:
         # Until the controller has seen the reverted template, it may create further pods of the test revision.
         if current.status.observed_generation >= current.metadata.generation:
             listed = rest.items(resource_path("pods", app.namespace), Pod)
-            pods = [pod for pod in listed if pod.annotations.get(TAG_ANNOTATION) == tag]
+            pods = [pod for pod in listed if is_reverted(pod)]
             if not pods:
                 return
             if len(pods) < fewest:
