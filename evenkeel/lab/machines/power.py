@@ -6,13 +6,16 @@ process in the PID namespace, and the network, mounts and addresses disappear. O
 
 from __future__ import annotations
 
+import os
 import shutil
 import subprocess
 from collections.abc import Mapping, Sequence
+from functools import partial
 from pathlib import Path
 
 import msgspec
 
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab.artifacts import Artifacts
 from evenkeel.lab.layout import FABRIC_PREFIX, Machine
@@ -103,9 +106,19 @@ def switch_on(
     with unshare.stdin as stdin:
         stdin.write(b"plugged in\n")
     for service in services:
-        # runit creates this file when it starts supervising. Until then, `sv` commands would fail.
-        wait_for_file(Path(f"/proc/{pid}/root{service}/supervise/ok"), unshare, log, _BOOT_TIMEOUT_S)
+        # runit creates this pipe when it starts supervising, and then opens it. Until then, `sv` commands would fail.
+        pipe = Path(f"/proc/{pid}/root{service}/supervise/ok")
+        wait_for_file(pipe, unshare, log, _BOOT_TIMEOUT_S)
+        wait_until(partial(_has_reader, pipe), _BOOT_TIMEOUT_S)
     return boot
+
+
+def _has_reader(pipe: Path) -> bool:
+    try:
+        os.close(os.open(pipe, os.O_WRONLY | os.O_NONBLOCK))
+    except OSError:
+        return False
+    return True
 
 
 def switch_off(root: Path) -> None:
