@@ -36,6 +36,9 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     # `{seq}` in the body becomes the probe's number, so that every write has a key of its own
     substitute_seq: bool = msgspec.field(default=True, name="numbered")
     reuse: bool = False  # False: a new connection for every probe
+    # The target is one browser session, which returns the cookies that it is given, unless `headers` has a Cookie.
+    # Only the in-cluster prober does this, and only for HTTP; the outside prober ignores the field.
+    cookies: bool = False
     interval_s: float = 0.05
     timeout_s: float = TIMEOUT_S  # a later response is a failure
     good_status: tuple[int, int] = (200, 299)
@@ -44,6 +47,7 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     service: str = ""  # NAMESPACE/NAME of the Service that leads there, if known
     probe: str = ""  # what is sent, for reports: "GET /healthz (readiness path)"
     functional: bool = False  # a real request that the user defined, as opposed to a check of reachability
+    outside: bool = False  # it is sent from this machine, and not from a probe pod
     from_profile: bool = False  # it must be sent, and its request may hold secrets
     service_proxy: bool = False  # it passes through the API server, so it also fails when that does
 

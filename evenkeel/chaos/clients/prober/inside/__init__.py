@@ -110,11 +110,17 @@ def request_entry(target: Target) -> bytes:
         )
     interval = round(target.interval_s * 1e6)
     timeout = round(target.timeout_s * 1e6)
-    return (
-        b"%d %d %d %d %d %d\n" % (interval, timeout, *target.good_status, len(request), len(expected))
-        + request
-        + expected
-    )
+    is_http = target.protocol == "http"
+    reuse = is_http and target.reuse
+    cookie_offset = _cookie_offset(request) if is_http and target.cookies else 0
+    fields = (interval, timeout, *target.good_status, len(request), len(expected), reuse, cookie_offset)
+    return b"%d %d %d %d %d %d %d %d\n" % fields + request + expected
+
+
+def _cookie_offset(request: bytes) -> int:
+    """Return where the session's Cookie header belongs in an HTTP request, or 0 if the user has given it one."""
+    head, _, _ = request.partition(b"\r\n\r\n")
+    return 0 if b"\r\ncookie:" in head.lower() else len(head) + len(b"\r\n")
 
 
 def _encode_request(target: Target) -> bytes:

@@ -7,15 +7,21 @@
  * SECONDS      is how long it runs.
  * RESOLV_CONF  is the path of the pod's /etc/resolv.conf, which names the cluster's DNS server and domain.
  * REQUESTS     is a file, because a request may contain a secret. For each target it has a line
- *              "INTERVAL TIMEOUT MIN_STATUS MAX_STATUS REQUEST_SIZE EXPECTED_SIZE", followed by the bytes of the
- *              request and of the expected text.
+ *              "INTERVAL TIMEOUT MIN_STATUS MAX_STATUS REQUEST_SIZE EXPECTED_SIZE REUSE COOKIE_OFFSET", followed by
+ *              the bytes of the request and of the expected text. The last two fields are 0 unless KIND is http.
+ *              REUSE 1: connections are kept alive in a pool of 4 slots, which the probes use in turn. A connection
+ *              that the peer closed or wrote to while it was idle is replaced. A request is never retried.
+ *              COOKIE_OFFSET above 0: the target is one browser session. The cookies of accepted responses are sent
+ *              in a Cookie header at this offset of the request. They are forgotten after 3 consecutive responses
+ *              with an unaccepted status below 500, or 30 unaccepted ones of any kind. A cookie above 4 KiB, or one
+ *              that doesn't fit into the jar of 16 KiB, is dropped.
  * KIND         dns: HOST is a name, and PORT is the address that it must resolve to.
  *              tcp: the connection must be accepted. If there is a request or an expected text, a response that
  *              contains the text must follow.
  *              http: the response must be complete, with an accepted status and with the expected text in its body.
  *              grpc: the request opens HTTP/2 with a health check on stream 1, which must return SERVING.
- * HOST         is an IP address, or a name that is resolved again for every probe. The cluster's domain is appended
- *              to a name that ends in .svc.
+ * HOST         is an IP address, or a name that is resolved again for every connection. The cluster's domain is
+ *              appended to a name that ends in .svc.
  *
  * The binary is static: it needs no library, shell or file from its image. Its standard output is the container's log,
  * which stays on the node if the API server or this process fails. The first line is "evenkeel-inside/1 KEY". A line
@@ -48,10 +54,31 @@ enum { MIN_INTERVAL_US = 100000, MAX_TIMEOUT_US = 10000000, START_DELAY_US = 500
 enum { MAX_TARGETS = 64, MAX_PROBES = MAX_TARGETS * (MAX_TIMEOUT_US / MIN_INTERVAL_US + 2) };
 enum { FIXED_ARGUMENTS = 5, ARGUMENTS_PER_TARGET = 3 };
 enum { MAX_EXPECTED = 255, READ_SIZE = 1 << 16, MAX_RESPONSE = 4 << 20 }; /* bytes */
+enum { POOL_SIZE = 4 }; /* several connections, so that they lead to several pods behind a Service */
+enum { MAX_COOKIE = 4096, MAX_COOKIE_LINE = 8192, JAR_SIZE = 16384 }; /* bytes */
+enum { MAX_COOKIES_PER_RESPONSE = 180 }; /* each takes a search of the jar, which must not delay other probes */
+enum { MAX_REJECTED = 3, MAX_UNACCEPTED = 30 }; /* consecutive responses after which the user signs in again */
 
 enum state { FREE, RESOLVING, CONNECTING, READING };
 enum part { STATUS_LINE, HEADER, BODY, CHUNK_SIZE, CHUNK, CHUNK_END, TRAILER }; /* of an HTTP response */
 enum { DNS_PORT = 53, A = 1, AAAA = 28 };
+
+struct slot {
+	enum { EMPTY, IDLE, BUSY } state;
+	int fd; /* if IDLE */
+};
+
+struct jar {
+	size_t size;
+	char text[JAR_SIZE]; /* "NAME=VALUE; " for each cookie */
+};
+
+/* The cookies of one response, held back until it is accepted. An empty value stands for a deletion. */
+struct offer {
+	int count;
+	struct jar jar;
+	char line[MAX_COOKIE_LINE]; /* replaces the probe's, which is short because there are thousands of probes */
+};
 
 struct target {
 	const char *kind, *host, *expected_address, *request, *expected;
@@ -60,6 +87,11 @@ struct target {
 	uint16_t port;
 	int64_t due;
 	uint32_t seq;
+	int reuse;
+	struct slot pool[POOL_SIZE];
+	size_t cookie_offset;
+	struct jar *jar; /* NULL unless the target is a session */
+	int rejected, unaccepted; /* consecutive responses: with an unaccepted status below 500, and of any kind */
 };
 
 struct probe {
@@ -67,6 +99,11 @@ struct probe {
 	enum part part;
 	int fd, target, status, chunked;
 	int matched; /* the expected text was in the response */
+	int borrowed; /* the connection came from the pool */
+	int persistent, spent; /* the server keeps connections alive; this one can't take another request anyway */
+	char *request; /* with the Cookie header, until it is sent; NULL: the target's request is sent as it is */
+	size_t request_size;
+	struct offer *offer;
 	uint32_t seq;
 	int64_t due, sent;
 	int64_t remaining; /* bytes of the body, chunk or frame still to be read; -1: until the connection closes */
@@ -122,14 +159,105 @@ static void log_probe(int target, uint32_t seq, int outcome, int status, int64_t
 	    (long long)now());
 }
 
+static size_t cookie_size(const struct jar *jar, const char *cookie)
+{
+	return (size_t)((const char *)memchr(cookie, ';', (size_t)(jar->text + jar->size - cookie)) - cookie) + 2;
+}
+
+static void remove_cookie(struct jar *jar, const char *name, size_t name_size)
+{
+	for (size_t offset = 0, size; offset < jar->size; offset += size) {
+		char *cookie = jar->text + offset;
+		size = cookie_size(jar, cookie);
+		if (size > name_size && cookie[name_size] == '=' && !memcmp(cookie, name, name_size)) {
+			jar->size -= size;
+			memmove(cookie, cookie + size, jar->size - offset);
+			return;
+		}
+	}
+}
+
+/* A full jar drops the new cookie, not the oldest, which is probably the session's. */
+static void add_cookie(struct jar *jar, const char *cookie, size_t size)
+{
+	if (size > sizeof jar->text - jar->size)
+		return;
+	memcpy(jar->text + jar->size, cookie, size);
+	jar->size += size;
+}
+
+static void accept_offer(struct jar *jar, const struct jar *offered)
+{
+	for (size_t offset = 0, size; offset < offered->size; offset += size) {
+		const char *cookie = offered->text + offset;
+		size = cookie_size(offered, cookie);
+		size_t name_size = (size_t)((const char *)memchr(cookie, '=', size) - cookie);
+		remove_cookie(jar, cookie, name_size);
+		if (cookie[name_size + 1] != ';')
+			add_cookie(jar, cookie, size);
+	}
+}
+
+/* Takes a complete response. A user who is turned away signs in again soon, and one who sees errors much later. */
+static void update_session(const struct probe *probe, int outcome)
+{
+	struct target *config = &targets[probe->target];
+	config->rejected = outcome == STATUS && probe->status < 500 ? config->rejected + 1 : 0;
+	config->unaccepted = outcome == OK ? 0 : config->unaccepted + 1;
+	if (outcome == OK && probe->offer)
+		accept_offer(config->jar, &probe->offer->jar);
+	if (config->rejected == MAX_REJECTED || config->unaccepted == MAX_UNACCEPTED) {
+		config->jar->size = 0;
+		config->rejected = config->unaccepted = 0;
+	}
+}
+
+static struct slot *slot_of(const struct probe *probe)
+{
+	return &targets[probe->target].pool[probe->seq % POOL_SIZE];
+}
+
+/* Takes the idle connection of the probe's slot. Like real pools, it discards one that is closed or has data. */
+static int borrow_connection(struct probe *probe)
+{
+	struct slot *slot = slot_of(probe);
+	char byte;
+	if (slot->state != IDLE)
+		return 0;
+	if (recv(slot->fd, &byte, 1, MSG_PEEK) >= 0 || errno != EAGAIN) {
+		close(slot->fd);
+		slot->state = EMPTY;
+		return 0;
+	}
+	slot->state = BUSY;
+	probe->fd = slot->fd;
+	probe->borrowed = 1;
+	return 1;
+}
+
+static void release_connection(const struct probe *probe, int complete)
+{
+	struct slot *slot = slot_of(probe);
+	if (probe->borrowed)
+		slot->state = EMPTY;
+	if (targets[probe->target].reuse && complete && probe->persistent && !probe->spent && slot->state == EMPTY)
+		*slot = (struct slot){.state = IDLE, .fd = probe->fd};
+	else if (probe->fd >= 0)
+		close(probe->fd);
+}
+
 static void finish_probe(struct probe *probe, int outcome)
 {
+	int complete = outcome == OK || outcome == STATUS || outcome == CONTENT; /* if the target is http */
+	if (complete && targets[probe->target].jar)
+		update_session(probe, outcome);
 	/* This process was not running when the timeout expired, so the response may or may not have been in time. */
 	if (outcome == OK && now() - probe->sent > targets[probe->target].timeout)
 		outcome = UNSEEN;
 	log_probe(probe->target, probe->seq, outcome, probe->status, probe->due, probe->sent);
-	if (probe->fd >= 0)
-		close(probe->fd);
+	release_connection(probe, complete);
+	free(probe->request);
+	free(probe->offer);
 	probe->state = FREE;
 }
 
@@ -252,6 +380,24 @@ static void read_dns_response(struct probe *probe)
 	connect_to(probe, &resolved, SOCK_STREAM);
 }
 
+/* Copies the request with the jar's cookies, which may change while it is being sent. Returns 0 without memory. */
+static int add_cookie_header(struct probe *probe)
+{
+	const struct target *config = &targets[probe->target];
+	size_t offset = config->cookie_offset, size = config->jar->size - 2; /* without the last "; " */
+	probe->request_size = config->request_size + strlen("Cookie: \r\n") + size;
+	if (!(probe->request = malloc(probe->request_size)))
+		return 0;
+	char *end = mempcpy(probe->request, config->request, offset);
+	end = mempcpy(end, "Cookie: ", 8);
+	end = mempcpy(end, config->jar->text, size);
+	end = mempcpy(end, "\r\n", 2);
+	memcpy(end, config->request + offset, config->request_size - offset);
+	return 1;
+}
+
+static void send_request(struct probe *probe);
+
 static void start_probe(int target, int64_t sent)
 {
 	struct target *config = &targets[target];
@@ -267,7 +413,11 @@ static void start_probe(int target, int64_t sent)
 	if (probe == first_unused)
 		first_unused++;
 	*probe = (struct probe){.state = CONNECTING, .fd = -1, .target = target, .seq = config->seq,
-	    .due = config->due, .sent = sent};
+	    .due = config->due, .sent = sent, .request_size = config->request_size};
+	if (borrow_connection(probe)) {
+		send_request(probe); /* at once: if the peer closes the connection after the check, the probe fails */
+		return;
+	}
 	if (strcmp(config->kind, "dns") && parse_address(config->host, config->port, &destination)) {
 		connect_to(probe, &destination, SOCK_STREAM);
 		return;
@@ -293,15 +443,22 @@ static void send_request(struct probe *probe)
 		finish_probe(probe, error ? outcome_for_errno(error) : OK);
 		return;
 	}
-	ssize_t sent = send(probe->fd, config->request + probe->written, config->request_size - probe->written,
-	    MSG_NOSIGNAL);
+	if (config->jar && config->jar->size && !probe->written && !probe->request && !add_cookie_header(probe)) {
+		finish_probe(probe, SKIPPED);
+		return;
+	}
+	const char *request = probe->request ? probe->request : config->request;
+	ssize_t sent = send(probe->fd, request + probe->written, probe->request_size - probe->written, MSG_NOSIGNAL);
 	if (sent < 0 && errno != EAGAIN) {
 		finish_probe(probe, outcome_for_errno(errno));
 		return;
 	}
 	probe->written += sent > 0 ? (size_t)sent : 0;
-	if (probe->written == config->request_size)
-		probe->state = READING;
+	if (probe->written < probe->request_size)
+		return;
+	free(probe->request); /* now, because many probes may be waiting for a server that hangs */
+	probe->request = NULL;
+	probe->state = READING;
 }
 
 /* Searches the next piece of a body for the expected text, which may span several pieces. */
@@ -357,12 +514,71 @@ static int http_headers_end(struct probe *probe)
 	return probe->chunked || probe->remaining ? PENDING : http_complete(probe);
 }
 
-static int http_line(struct probe *probe, const char *text)
+/* Cuts the text before the next `separator` off `*rest`, and trims it. `*rest` becomes NULL after the last one. */
+static char *next_field(char **rest, const char *separator)
 {
+	char *field = strsep(rest, separator);
+	field += strspn(field, " \t");
+	for (char *end = field + strlen(field); end > field && (end[-1] == ' ' || end[-1] == '\t');)
+		*--end = 0;
+	return field;
+}
+
+static void read_connection_header(struct probe *probe, char *options)
+{
+	while (options) {
+		const char *option = next_field(&options, ",");
+		probe->persistent |= !strcasecmp(option, "keep-alive");
+		probe->spent |= !strcasecmp(option, "close");
+	}
+}
+
+/* Returns whether a cookie's attributes delete it. Source: RFC 6265, section 5.2.2. */
+static int is_expired(char *attributes)
+{
+	int expired = 0;
+	while (attributes) {
+		char *value = next_field(&attributes, ";"), *rest;
+		if (strcasecmp(next_field(&value, "="), "max-age") || !value)
+			continue;
+		long long seconds = strtoll(value, &rest, 10);
+		if (rest != value && !*rest)
+			expired = seconds <= 0;
+	}
+	return expired;
+}
+
+static int has_control_character(const char *text)
+{
+	while ((unsigned char)*text >= ' ' && *text != 127)
+		text++;
+	return *text != 0;
+}
+
+/* Ignores what browsers ignore: a server might reject every later request that had it. */
+static void read_set_cookie(struct offer *offer, char *text)
+{
+	char cookie[MAX_COOKIE + sizeof "=; "];
+	char *value = next_field(&text, ";");
+	const char *name = next_field(&value, "=");
+	if (!*name || !value || offer->count++ >= MAX_COOKIES_PER_RESPONSE)
+		return;
+	value += strspn(value, " \t");
+	if (strlen(name) + strlen(value) > MAX_COOKIE || has_control_character(name) || has_control_character(value))
+		return;
+	int size = snprintf(cookie, sizeof cookie, "%s=%s; ", name, is_expired(text) ? "" : value);
+	remove_cookie(&offer->jar, name, strlen(name));
+	add_cookie(&offer->jar, cookie, (size_t)size);
+}
+
+static int http_line(struct probe *probe, char *text)
+{
+	int minor_version;
 	switch (probe->part) {
 	case STATUS_LINE:
-		if (sscanf(text, "HTTP/1.%*1d %3d", &probe->status) != 1 || probe->status < 100)
+		if (sscanf(text, "HTTP/1.%1d %3d", &minor_version, &probe->status) != 2 || probe->status < 100)
 			return PROTOCOL;
+		probe->persistent = minor_version > 0;
 		probe->remaining = -1;
 		probe->chunked = 0;
 		probe->part = HEADER;
@@ -376,6 +592,11 @@ static int http_line(struct probe *probe, const char *text)
 				return PROTOCOL;
 			probe->remaining = length;
 		}
+		if (!strncasecmp(text, "connection:", 11))
+			read_connection_header(probe, text + 11);
+		/* A line that fills the buffer may have lost its end. */
+		if (probe->offer && !strncasecmp(text, "set-cookie:", 11) && strlen(text) < MAX_COOKIE_LINE - 1)
+			read_set_cookie(probe->offer, text + 11);
 		return *text ? PENDING : http_headers_end(probe);
 	case CHUNK_SIZE:
 		probe->remaining = parse_number(text, 16);
@@ -391,10 +612,16 @@ static int http_line(struct probe *probe, const char *text)
 
 static int parse_http(struct probe *probe, const char *data, size_t size)
 {
-	if (!size)
+	if (!size) {
+		probe->spent = 1;
 		return probe->part == BODY && probe->remaining < 0 ? http_complete(probe) : CLOSED;
+	}
+	if (targets[probe->target].jar && !probe->offer && !(probe->offer = calloc(1, sizeof *probe->offer)))
+		return SKIPPED;
+	char *line = probe->offer ? probe->offer->line : probe->line;
+	size_t line_size = probe->offer ? sizeof probe->offer->line : sizeof probe->line, offset = 0;
 	int outcome = PENDING;
-	for (size_t offset = 0, consumed; offset < size && outcome == PENDING; offset += consumed) {
+	for (size_t consumed; offset < size && outcome == PENDING; offset += consumed) {
 		consumed = 1;
 		if (probe->part == BODY || probe->part == CHUNK) {
 			consumed = size - offset;
@@ -408,13 +635,14 @@ static int parse_http(struct probe *probe, const char *data, size_t size)
 			else if (!probe->remaining)
 				probe->part = CHUNK_END;
 		} else if (data[offset] == '\n') {
-			probe->line[probe->length] = 0;
+			line[probe->length] = 0;
 			probe->length = 0;
-			outcome = http_line(probe, probe->line);
-		} else if (data[offset] != '\r' && probe->length < sizeof probe->line - 1) {
-			probe->line[probe->length++] = data[offset];
+			outcome = http_line(probe, line);
+		} else if (data[offset] != '\r' && probe->length < line_size - 1) {
+			line[probe->length++] = data[offset];
 		}
 	}
+	probe->spent |= offset < size; /* a server that sends surplus bytes is out of step with the requests */
 	return outcome;
 }
 
@@ -482,10 +710,14 @@ static void read_response(struct probe *probe)
 /* Reads the next entry of REQUESTS; returns 0 when it is missing or invalid. */
 static int read_request(FILE *file, struct target *config)
 {
-	int fields = fscanf(file, "%d %d %d %d %zu %zu", &config->interval, &config->timeout, &config->min_status,
-	    &config->max_status, &config->request_size, &config->expected_size);
-	if (fields != 6 || fgetc(file) != '\n' || config->interval < MIN_INTERVAL_US ||
-	    config->timeout > MAX_TIMEOUT_US || config->expected_size > MAX_EXPECTED)
+	int fields = fscanf(file, "%d %d %d %d %zu %zu %d %zu", &config->interval, &config->timeout,
+	    &config->min_status, &config->max_status, &config->request_size, &config->expected_size, &config->reuse,
+	    &config->cookie_offset);
+	if (fields != 8 || fgetc(file) != '\n' || config->interval < MIN_INTERVAL_US ||
+	    config->timeout > MAX_TIMEOUT_US || config->expected_size > MAX_EXPECTED ||
+	    config->cookie_offset > config->request_size)
+		return 0;
+	if (config->cookie_offset && !(config->jar = calloc(1, sizeof *config->jar)))
 		return 0;
 	size_t size = config->request_size + config->expected_size;
 	char *data = calloc(size + 1, 1);
