@@ -15,13 +15,14 @@ PARTS = (
     "load",
     "dependencies",
     "prove",
+    "incidents",
     "stateful",
     "platform",
     "controls",
     "examples",
 )
 """CONTRIBUTING.md says what each one tests."""
-WITHOUT_CONTROL_PLANE_FAULTS = frozenset({"dependencies", "prove", "stateful", "platform", "controls"})
+WITHOUT_CONTROL_PLANE_FAULTS = frozenset({"dependencies", "prove", "incidents", "stateful", "platform", "controls"})
 MIN_CPUS_FOR_THREE_CONTROL_PLANES = 4
 
 

@@ -22,6 +22,7 @@ from evenkeel.audit.opening import (
 )
 from evenkeel.audit.part import Narrowing, mismatch
 from evenkeel.audit.verdict import Outcome
+from evenkeel.base.profile.acceptance import WEAKNESS_KINDS
 from evenkeel.base.result.model import Part
 from evenkeel.base.wording import did_you_mean, one_line
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -185,16 +186,19 @@ class AuditSession:
         return self.input.snapshot()
 
     def check_waivers(self, collected: set[str]) -> None:
-        """Check that every waiver names an existing control. `collected` are the ids that pytest collected.
+        """Check that every waiver names a control or a kind of weakness. `collected` are the ids that pytest collected.
 
         Raises:
             pytest.UsageError: A waiver names an unknown control.
         """
         for waiver in self.input.waivers.waivers:
-            if waiver.control not in collected and waiver.control not in (known := catalogue.all_controls()):
+            if waiver.control in collected | WEAKNESS_KINDS:
+                continue
+            if waiver.control not in (known := catalogue.all_controls()):
                 raise pytest.UsageError(
                     f"{waiver.file}:{waiver.line}: unknown control {waiver.control!r}"
-                    f"{did_you_mean(waiver.control, known)}; `evenkeel explain controls` lists them"
+                    f"{did_you_mean(waiver.control, [*known, *WEAKNESS_KINDS])}; "
+                    "`evenkeel explain controls` lists them"
                 )
 
     def check_source(self) -> None:

@@ -20,7 +20,9 @@ from evenkeel.audit.waivers import today
 from evenkeel.base import profile as profiles
 from evenkeel.base.inputs import work_tree
 from evenkeel.base.profile import baseline, baseline_runs, policy_file
+from evenkeel.base.profile.acceptance import WEAKNESS_KINDS
 from evenkeel.base.profile.baseline import Baseline
+from evenkeel.base.result.baseline_line import DEBT_DAYS
 from evenkeel.base.result.model import TESTS_LAYER, State
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_NOTHING_EVALUATED
 from evenkeel.base.wording import join_truncated, one_line, relative_path
@@ -32,9 +34,6 @@ from evenkeel.report import runs
 from evenkeel.report.wording import count
 from evenkeel.sources.model import Environment
 from evenkeel.sources.proposals import ReportOnlyProposal, leaving_a_service, propose_report_only
-
-DEBT_DAYS = 90
-"""How long the entries of a new baseline are valid."""
 
 
 @dataclass
@@ -170,9 +169,12 @@ def prune(subject: Subject) -> list[str]:
         _write(path, baseline.render(after))
     lines = [f"Removed {count(len(before.entries) - len(after.entries), 'line')} from {path}."]
     lines.append(f"Left: {_describe_debt(after)}.")
-    if others := {entry.environment or "a cluster" for entry in after.entries} - {
-        a.environment or "a cluster" for a in audits
-    }:
+    weaknesses = [entry for entry in after.findings if entry.control in WEAKNESS_KINDS]
+    others = {entry.environment or "a cluster" for entry in after.entries if entry not in weaknesses}
+    others -= {each.environment or "a cluster" for each in audits}
+    if weaknesses:
+        others.add(f"{count(len(weaknesses), 'weakness')} from `evenkeel prove`")
+    if others:
         lines.append(f"Not audited, and so not pruned: {', '.join(sorted(others))}.")
     return lines
 

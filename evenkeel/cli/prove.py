@@ -1,4 +1,4 @@
-"""`evenkeel prove`: causes the failures of the failure matrix, and compares each measurement with its estimate."""
+"""`evenkeel prove`: finds weaknesses with real faults, and compares each measurement with its estimate."""
 
 from __future__ import annotations
 
@@ -58,15 +58,16 @@ def prove(
 ) -> None:
     """Test a service or a namespace with real faults, and roll every change back.
 
-    Plans the fewest faults that test the failure matrix's estimates, measures their impact, and writes a report.
+    Disrupts every workload and dependency under real requests. Each weakness is confirmed, and comes with its cause
+    and a failing test.
 
     With --fault, it injects the faults that you choose into --app instead.
 
     With --during, it injects nothing, and measures a disruption of your own, such as a node upgrade.
 
-    Exit codes: 1 a weakness was found, a test failed or an estimate was refuted, 2 interrupted, 4 invalid input.
+    Exit codes: 1 a weakness or an exceeded limit was confirmed, 2 interrupted, 4 invalid input.
 
-    Exit code 5: something was refused or not measured.
+    Exit code 5: something was refused, not measured or not confirmed.
     """
     from evenkeel.chaos.prove.plan_run import PlanRun
     from evenkeel.chaos.prove.scope import Scope, with_widest_access

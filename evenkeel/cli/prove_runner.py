@@ -3,26 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import closing
 from functools import partial
+from pathlib import Path
 
 import typer
 from msgspec.structs import replace
 
+from evenkeel.base.confidentiality import private_files
 from evenkeel.base.profile import ProfileError, measurements
 from evenkeel.base.result import model
 from evenkeel.base.result.plan import Omission, PlanResult, Untested
 from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, exit_code_for
-from evenkeel.chaos.experiment.runner import UsageError
-from evenkeel.chaos.prove import recording
-from evenkeel.chaos.prove.findings import Findings
+from evenkeel.base.wording import relative_path
+from evenkeel.chaos.prove import recording, reproducers
 from evenkeel.chaos.prove.model import PlannedFault
-from evenkeel.chaos.prove.plan_run import PlanRun
-from evenkeel.chaos.result import FAIL, PASS, Result
+from evenkeel.chaos.prove.plan_run import ENDING_ERRORS, PlanRun
+from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import prove_text
 from evenkeel.cli.output import exit_on_error, print_stderr, wrap_to_terminal
-from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.report.matrix import format_estimate
+from evenkeel.report.plan import describe_action
+from evenkeel.report.wording import count
 from evenkeel.report.writer import RunWriter
 
 WRITE_HINT = "; the report could not be written"
@@ -47,23 +50,23 @@ def execute(plan_run: PlanRun) -> int:
 
     def save_result(fault: PlannedFault) -> None:
         _record_dependencies(plan_run, fault)
-        _add_results(writer.run, plan_run, plan_run.untested("the run has not got to it"))
         with exit_on_error(OSError, hint=WRITE_HINT):
+            _add_results(writer, plan_run, plan_run.untested("the run has not got to it"))
             writer.save()
         writer.render()
 
     stop_reason = "the run was interrupted"
+    interrupted = False
     try:
-        with interrupt.track_signals() as was_interrupted:
+        with interrupt.track_signals() as was_interrupted, interrupt.graceful_shutdown(), closing(plan_run):
             plan_run.make_plan()
             _show_plan(plan_run)
             stop_reason = plan_run.run_faults(was_interrupted, partial(_announce, plan_run), save_result) or stop_reason
             interrupted = was_interrupted()
     except KeyboardInterrupt:
         interrupted = True
-    except (ClusterError, UsageError) as error:
+    except ENDING_ERRORS as error:
         stop_reason = f"the run ended early: {error}"
-        interrupted = False
         writer.run.problems.append(stop_reason)
     return _conclude(plan_run, writer, plan_run.untested(stop_reason), interrupted=interrupted)
 
@@ -84,7 +87,7 @@ def _show_plan(plan_run: PlanRun) -> None:
 def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
     done = len(plan_run.findings.experiments)
     total = done + len(plan_run.plan.faults)
-    action = prove_text.describe_fault(fault, _namespace_prefix(plan_run))
+    action = describe_action(fault.kind, fault.targets, _namespace_prefix(plan_run))
     remaining = format_estimate(plan_run.plan.seconds)
     print_stderr(wrap_to_terminal(f"Fault {done + 1} of {total}, {remaining} to go: {action}"))
 
@@ -97,31 +100,38 @@ def _record_dependencies(plan_run: PlanRun, fault: PlannedFault) -> None:
         print_stderr(wrap_to_terminal(f"WARNING: {error}"))
 
 
-def _add_results(report: model.Run, plan_run: PlanRun, untested: list[Untested]) -> None:
+def _add_results(writer: RunWriter, plan_run: PlanRun, untested: list[Untested]) -> PlanResult:
+    """Put the results so far into the run, and write the tests of its weaknesses. Raises `OSError`."""
     findings = plan_run.findings
-    report.experiments = findings.experiments
-    report.matrix = findings.with_measurements(plan_run.estimates.matrix)
-    report.plan = PlanResult(tested=list(findings.tested.values()), untested=untested, weaknesses=findings.weaknesses)
+    notes = prove_text.notes(findings, plan_run.observations.gaps if plan_run.observations else [])
+    planned = findings.plan_result(untested, [*plan_run.problems, *notes])
+    writer.run.experiments = findings.experiments
+    writer.run.matrix = findings.with_measurements(plan_run.estimates.matrix)
+    writer.run.plan = planned
+    for weakness in planned.weaknesses:
+        file = Path(plan_run.settings.run_directory, weakness.test_file)
+        private_files.make_directory(file.parent)
+        private_files.write(file, weakness.test.encode())
+    return planned
 
 
 def _conclude(plan_run: PlanRun, writer: RunWriter, untested: list[Untested], *, interrupted: bool) -> int:
-    findings = plan_run.findings
-    prefix = _namespace_prefix(plan_run)
-    code, reason = exit_status(findings, untested, named=bool(plan_run.scope.columns), interrupted=interrupted)
+    findings, settings = plan_run.findings, plan_run.settings
+    with exit_on_error(OSError, hint=WRITE_HINT):
+        planned = _add_results(writer, plan_run, untested)
+        named, problems = bool(plan_run.scope.columns), [*writer.run.problems, *plan_run.problems]
+        code, reason = exit_status(planned, findings.experiments, problems, named=named, interrupted=interrupted)
+        writer.finish(model.State.INTERRUPTED if interrupted else model.State.FINISHED, code)
     if plan_run.scope.service:
-        not_run = [each for each in untested if each.subject not in findings.unmeasured]
         _echo(prove_text.service_summary(findings.cells))
-        sections = [*prove_text.traffic_section(findings.experiments), *prove_text.untested_section(not_run, prefix)]
-        _echo("\n".join(sections))
-    else:
-        _echo(prove_text.namespace_summary(findings, untested, _gap_lines(plan_run), prefix) + "\n")
+    _echo(prove_text.summary(writer.run, _namespace_prefix(plan_run)) + "\n")
     for problem in writer.run.problems:
         _echo(f"WARNING: {problem}")
-    if findings.calls and plan_run.settings.dependencies_path.exists():
-        typer.echo(f"To commit: {plan_run.settings.dependencies_path}")
-    _add_results(writer.run, plan_run, untested)
-    with exit_on_error(OSError, hint=WRITE_HINT):
-        writer.finish(model.State.INTERRUPTED if interrupted else model.State.FINISHED, code)
+    if planned.weaknesses:
+        tests = relative_path(str(Path(settings.run_directory, reproducers.FOLDER)))
+        typer.echo(f"Tests that fail until the fix:\n  {reproducers.pytest_command(settings, tests)}")
+    if findings.calls and settings.dependencies_path.exists():
+        typer.echo(f"To commit: {settings.dependencies_path}")
     typer.echo(f"Report: {writer.report_path}")
     for error in writer.errors:
         print_stderr(f"ERROR: {error}")
@@ -135,18 +145,21 @@ def _echo(text: str) -> None:
 
 
 def exit_status(
-    findings: Findings, untested: Sequence[Untested], *, named: bool, interrupted: bool = False
+    planned: PlanResult,
+    results: Sequence[Result],
+    problems: Sequence[str] = (),
+    *,
+    named: bool,
+    interrupted: bool = False,
 ) -> tuple[int, str]:
     """Return the exit code and its reason. A scenario that this cluster cannot cause only counts if it was `named`."""
-    services = dict.fromkeys(weakness.service for weakness in findings.weaknesses)
-    failures = [f"weaknesses in {', '.join(services)}"] if services else []
-    failures += [
-        _failure(result, findings)
-        for result in findings.experiments
-        if result.verdict == FAIL and not prove_text.has_weakness(result)
-    ]
-    omission = untested_reason(untested, named=named) or _no_verdict_reason(findings)
-    code = exit_code_for(findings.verdicts, evaluated=not omission, interrupted=interrupted)
+    to_fix = [each for each in planned.weaknesses if not each.accepted_by]
+    failures = [f"{count(len(to_fix), 'weakness')} confirmed"] if to_fix else []
+    failures += [_failure(each) for each in results if each.verdict is FAIL and not prove_text.has_weakness(each)]
+    omission = untested_reason(planned.untested, named=named) or _no_verdict_reason(planned, results)
+    omission = omission or next(iter(problems), "")
+    verdicts = [*(each.verdict for each in results), *(each.verdict for each in planned.tested)]
+    code = exit_code_for(verdicts, evaluated=not omission, interrupted=interrupted)
     reasons = {
         EXIT_INTERRUPTED: "interrupted; the report has what was measured until then",
         EXIT_FAILED: "; ".join(dict.fromkeys(failures)),
@@ -155,10 +168,12 @@ def exit_status(
     return code, reasons.get(code, "")
 
 
-def _no_verdict_reason(findings: Findings) -> str:
-    if unknown := dict.fromkeys(result.name for result in findings.experiments if result.verdict != PASS):
+def _no_verdict_reason(planned: PlanResult, results: Sequence[Result]) -> str:
+    if planned.unconfirmed:
+        return f"{count(len(planned.unconfirmed), 'weakness')} seen, but not confirmed"
+    if unknown := dict.fromkeys(result.name for result in results if result.verdict is UNKNOWN):
         return f"no verdict for {', '.join(unknown)}, for the reason given above"
-    return "" if findings.tested else "nothing was tested"
+    return "" if planned.tested else "nothing was tested"
 
 
 def untested_reason(untested: Sequence[Untested], *, named: bool) -> str:
@@ -168,16 +183,12 @@ def untested_reason(untested: Sequence[Untested], *, named: bool) -> str:
     return f"not tested, for the reason given above: {', '.join(columns)}" if columns else ""
 
 
-def _failure(result: Result, findings: Findings) -> str:
-    outcomes = [outcome for outcome in findings.cells if outcome.result is result]
-    scenario = outcomes[0].subject.column if outcomes else "dependency"
-    if any(outcome.measurement and outcome.measurement.refuted for outcome in outcomes):
-        return f"{scenario}: the estimate was refuted"
+def _failure(result: Result) -> str:
     if result.stop_reason:
-        return f"{scenario}: a stop condition ended the fault"
-    if any(each.verdict == FAIL for each in outcomes) or any(each.verdict == FAIL for each in result.targets):
-        return f"{scenario}: an outage was longer than the policy allows"
-    checks = dict.fromkeys(check.name for check in result.checks if check.affects_verdict and check.verdict == FAIL)
-    return f"{scenario}: " + (
+        return f"{result.name}: a stop condition ended the fault"
+    if any(each.verdict is FAIL for each in result.targets):
+        return f"{result.name}: an outage was longer than the policy allows"
+    checks = dict.fromkeys(check.name for check in result.checks if check.affects_verdict and check.verdict is FAIL)
+    return f"{result.name}: " + (
         f"the check {', '.join(checks)} failed" if checks else "the cluster did not become healthy again"
     )

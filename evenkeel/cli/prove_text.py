@@ -2,23 +2,23 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from textwrap import shorten
 
-from evenkeel.base.result.dependency_outcomes import Recovery
-from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.measurement import LOAD_CHECK, Agreement, Measurement
-from evenkeel.base.result.plan import Subject, Untested, WeaknessKind
+from evenkeel.base.result.model import Run
+from evenkeel.base.result.plan import PlanResult, Untested, WeaknessKind
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.findings import Findings
-from evenkeel.chaos.prove.model import Plan, PlannedFault
+from evenkeel.chaos.prove.model import Plan
 from evenkeel.chaos.prove.peak_load import SATURATION_CHECK
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Target
-from evenkeel.report import matrix
-from evenkeel.report.plan import describe_weakness, remedy, untested_lines
+from evenkeel.report import matrix, weaknesses
+from evenkeel.report.plan import describe_action, describe_weakness, remedy, untested_lines
 from evenkeel.report.wording import count
 
 ROW_FORMAT = "{:<13} {:<16} {:<22} {}"
@@ -26,22 +26,8 @@ REACHABILITY_NOTE = (
     "These probes show that the service is reachable, not that it works. To test that, define an HTTP request, or a "
     "TCP request with `expect_text`, under `probes` in the policy."
 )
-_ACTIONS = {
-    None: "block {}",
-    Scenario.POD: "kill one pod of {}",
-    Scenario.ROLLOUT: "roll out {}",
-    Scenario.NODE: "cut the power of node {}",
-    Scenario.ZONE: "cut the power of zone {}",
-    Scenario.CONTROL_PLANE: "cut the power of control-plane node {}",
-    Scenario.DRAIN: "drain node {}",
-}
-_RECOVERIES = {Recovery.YES: "recovers", Recovery.NO: "does not recover", Recovery.UNKNOWN: "recovery unknown"}
-
-
-def describe_fault(fault: PlannedFault, prefix: str) -> str:
-    """Return what the fault does. Names are shown without `prefix`."""
-    targets = [" -> ".join(name.removeprefix(prefix) for name in target.split("=")) for target in fault.targets]
-    return _ACTIONS[fault.scenario].format(", ".join(targets) or "with etcd's leader")
+NOTE_WIDTH = 145  # two lines
+MAX_LINES = 6  # of each list below the weaknesses; the report has all
 
 
 def plan_text(plan: Plan, blast_radii: Sequence[Sequence[str]], name: str, prefix: str) -> str:
@@ -50,14 +36,20 @@ def plan_text(plan: Plan, blast_radii: Sequence[Sequence[str]], name: str, prefi
     total = len(subjects) + len(plan.untested)
     duration = f", in about {matrix.format_estimate(plan.seconds)}" if plan.faults else ""
     lines = [f"Plan for {name}: {count(len(plan.faults), 'fault')} for {len(subjects)} of {total} tests{duration}."]
-    for number, (fault, services) in enumerate(zip(plan.faults, blast_radii, strict=True), 1):
-        lines.append(f"  {number}. ({matrix.format_estimate(fault.seconds)}) {describe_fault(fault, prefix)}")
-        tested = [subject.service.removeprefix(prefix) for subject in fault.subjects]
-        if fault.scenario is not None and tested != [target.removeprefix(prefix) for target in fault.targets]:
+    for number, fault in enumerate(plan.faults, 1):
+        action = describe_action(fault.kind, fault.targets, prefix)
+        lines.append(f"  {number}. ({matrix.format_estimate(fault.seconds)}) {action}")
+        if fault.hits_nodes:
+            tested = [subject.service.removeprefix(prefix) for subject in fault.subjects]
             lines.append(f"       tests {join_truncated(tested, 8)}")
-        if services:
-            lines.append(f"       accepted outage: {', '.join(services)}")
-    if any(fault.scenario is not None and not fault.scenario.traits.hits_one_workload for fault in plan.faults):
+    lines += (
+        ["A fault that shows a weakness is repeated, and a service that stays broken is restarted."]
+        if plan.faults
+        else []
+    )
+    if accepted := sorted({service for services in blast_radii for service in services}):
+        lines.append(f"Accepted outages: {', '.join(accepted)}.")
+    if any(fault.hits_nodes for fault in plan.faults):
         lines.append("Faults on nodes and zones also hit the pods of other namespaces.")
     if plan.faults and not any(blast_radii):
         lines.append("No fault takes the last Ready pod of a service.")
@@ -102,25 +94,51 @@ def _agreement(measurement: Measurement) -> str:
     return measurement.agreement
 
 
-def namespace_summary(findings: Findings, untested: Sequence[Untested], gaps: str, prefix: str) -> str:
-    """Return what the faults have shown, and last the weaknesses. `gaps` is a `gap_section`."""
-    faults = count(sum(result.injected is not None for result in findings.experiments), "fault")
-    lines = ["", f"{faults} made {len(findings.tested)} of {len(findings.tested) + len(untested)} tests."]
-    lines += _cell_lines(findings, prefix)
-    lines += ["", "Dependencies, while blocked:"] if findings.calls else []
-    names = {subject: _short(subject, prefix) for subject in sorted(findings.calls, key=str)}
-    for subject, name in names.items():
-        outcome = findings.calls[subject]
-        width = max(map(len, names.values()))
-        lines.append(f"  {name:<{width}}  {outcome.strength}  {outcome.response}, {_RECOVERIES[outcome.recovers]}")
-    lines += traffic_section(findings.experiments)
-    lines += _fault_lines(findings)
-    lines += untested_section(untested, prefix)
-    return "\n".join(lines) + gaps + "\n".join(["\n", *_weakness_lines(findings, untested)])
+def summary(run: Run, prefix: str) -> str:
+    """Return about one screen: the weaknesses first, and then what was tested and what was not."""
+    found, planned = weaknesses.of_run(run), run.plan or PlanResult()
+    faults = count(sum(result.injected is not None for result in run.experiments), "fault")
+    lines = ["", f"{count(len(found.to_fix), 'weakness')}:"] if found.to_fix else ["", "No weakness was confirmed."]
+    for number, each in enumerate(found.to_fix, 1):
+        lines.append(f"  {number}. {describe_weakness(each, prefix)}")
+        lines += [f"     Measured: {each.evidence.replace(prefix, '')}.", f"     {remedy(each)}"]
+    unconfirmed = [f"{describe_weakness(each, prefix)} ({each.evidence}; {each.doubt})" for each in found.unconfirmed]
+    lines += _section("Not confirmed", unconfirmed)
+    lines += _section(
+        "Accepted", [f"{describe_weakness(each, prefix)} ({each.accepted_by})" for each in found.accepted]
+    )
+    lines += _section("Other faults that did not pass", list(_fault_lines(run.experiments, planned)))
+    lines += traffic_section(run.experiments)
+    total = len(planned.tested) + len(planned.untested)
+    kinds = Counter(each.subject.stage or each.subject.column for each in planned.tested)
+    tested = ", ".join(f"{number} {kind}" for kind, number in kinds.items())
+    lines += ["", f"{faults} made {len(planned.tested)} of {total} tests{tested and ': '}{tested}."]
+    if run.plan and not run.plan.weaknesses and not any(each.subject.stage for each in planned.tested):
+        lines.append("No dependency was tested, so a weakness in a call would not have been found.")
+    notes = [shorten(note.replace(prefix, ""), NOTE_WIDTH, placeholder=" …") for note in planned.notes]
+    lines += _section("Not tested", untested_lines(planned.untested, prefix))
+    return "\n".join([*lines, *_section("Notes", notes)])
+
+
+def _section(title: str, lines: Sequence[str]) -> list[str]:
+    more = [f"and {len(lines) - MAX_LINES} more in the report"] if len(lines) > MAX_LINES else []
+    return ["", f"{title}:", *(f"  {line}" for line in (*lines[:MAX_LINES], *more))] if lines else []
+
+
+def notes(findings: Findings, gaps: Sequence[str]) -> list[str]:
+    """Return the limits of the run, and the estimates that it has shown to be wrong."""
+    lines = []
+    if findings.overloads:
+        lines.append(f"{count(findings.overloads, 'fault')} overloaded the cluster, and blamed nothing.")
+    wrong = {each.subject: each for each in findings.cells if each.measurement and each.measurement.refuted}
+    if wrong:
+        cells = [f"{subject} ({each.comparison})" for subject, each in wrong.items()]
+        lines.append(f"{count(len(cells), 'wrong estimate')}, for which nothing fails: {', '.join(cells)}")
+    return [*lines, f"Dependencies may be missing: {'; '.join(gaps)}"] if gaps else lines
 
 
 def traffic_section(results: Sequence[Result]) -> list[str]:
-    """Return the longest outage and the highest latency of each request of the locustfile; no lines without one."""
+    """Return the longest outage and the highest latency of each journey and each request of the locustfile."""
     by_name: dict[str, dict[int, Target]] = defaultdict(dict)
     for number, result in enumerate(results, 1):
         for target in result.targets:
@@ -145,64 +163,14 @@ def _outage_phrases(by_fault: Mapping[int, Target]) -> list[str]:
     return phrases or ["never failed"]
 
 
-def _short(subject: Subject, prefix: str) -> str:
-    return f"{subject.service.removeprefix(prefix)} -> {subject.dependency.removeprefix(prefix)}"
-
-
-def _cell_lines(findings: Findings, prefix: str) -> Iterator[str]:
-    """Yield the number of cells that passed for each scenario, and a line for each other measured cell."""
-    measured = [(outcome, outcome.measurement) for outcome in findings.cells if outcome.measurement is not None]
-    if measured:
-        yield from ("", "Cells of the failure matrix:")
-    for column in dict.fromkeys(outcome.subject.column for outcome, _ in measured):
-        of_column = [(outcome, measurement) for outcome, measurement in measured if outcome.subject.column == column]
-        others = [(outcome, measurement) for outcome, measurement in of_column if outcome.verdict != PASS]
-        subjects = {outcome.subject for outcome, _ in of_column}
-        passed = subjects - {outcome.subject for outcome, _ in others}
-        yield f"  {column}: {len(passed)} of {len(subjects)} as estimated and within their limits"
-        for outcome, measurement in others:
-            notes = [f"estimated {matrix.format_cell(measurement.estimate)}"]
-            notes += [f"{outcome.cell.allowed_s:g} s allowed"] if measurement.over_limit else []
-            notes += [measurement.reason] if outcome.verdict != FAIL else []
-            yield f"    {outcome.subject.service.removeprefix(prefix)}: {measurement.impact} ({'; '.join(notes)})"
-    if names := sorted(
-        {each.subject.service.removeprefix(prefix) for each, probed in measured if not probed.functional}
-    ):
-        yield f"  No request is defined for {join_truncated(names, 8)}. {REACHABILITY_NOTE}"
-
-
-def _fault_lines(findings: Findings) -> Iterator[str]:
-    """Yield the reasons of the faults that did not pass, although the lines on cells and weaknesses show nothing."""
-    explained = [outcome.result for outcome in findings.cells if outcome.verdict != PASS]
-    others = [
-        (number, result)
-        for number, result in enumerate(findings.experiments, 1)
-        if result.verdict != PASS
-        and result.injected is not None
-        and result not in explained
-        and not has_weakness(result)
-    ]
-    if others:
-        yield from ("", "Other faults that did not pass:")
-    for number, result in others:
-        yield f"  {number}. {result.name}, {result.verdict}: {bare_reason(result)}"
+def _fault_lines(results: Sequence[Result], planned: PlanResult) -> Iterator[str]:
+    """Yield the reasons of the faults that did not pass, unless a weakness or an untested subject already has them."""
+    given = {each.reason for each in planned.untested}
+    for number, result in enumerate(results, 1):
+        if result.verdict in (FAIL, UNKNOWN) and not has_weakness(result) and bare_reason(result) not in given:
+            yield f"{number}. {result.name}, {result.verdict}: {bare_reason(result)}"
 
 
 def has_weakness(result: Result) -> bool:
-    """Return whether the fault revealed a weakness."""
-    return any(check.name in tuple(WeaknessKind) for check in result.checks)
-
-
-def _weakness_lines(findings: Findings, untested: Sequence[Untested]) -> Iterator[str]:
-    if findings.weaknesses:
-        yield "Weaknesses:"
-    elif not findings.calls:
-        yield "No dependency was measured, so hidden dependencies and missing timeouts would not have been found."
-    else:
-        missing = sum(each.subject.scenario is None for each in untested)
-        total = len(findings.calls) + missing
-        yield f"No weakness found in the {len(findings.calls)} of {total} known dependencies that were blocked."
-    for number, weakness in enumerate(findings.weaknesses, 1):
-        yield f"  {number}. {describe_weakness(weakness)}"
-        yield f"     Measured: {weakness.evidence}"
-        yield f"     {remedy(weakness)}"
+    """Return whether a weakness, confirmed or not, accounts for the fault's verdict."""
+    return any(check.name in tuple(WeaknessKind) and check.verdict is result.verdict for check in result.checks)

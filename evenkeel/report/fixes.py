@@ -8,8 +8,10 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from evenkeel.base.result.matrix import Cause, Cell, Row, Scenario, Strength
-from evenkeel.base.result.model import Control, Verdict
+from evenkeel.base.result.model import Control, Run, Verdict
 from evenkeel.report.matrix import format_names
 from evenkeel.report.wording import count
 
@@ -112,6 +114,27 @@ def reporting_controls(cause: Cause, objects: Mapping[str, set[str]]) -> list[st
     """
     is_only = len(cause.controls) == 1
     return [each for each in cause.controls if each in objects and (is_only or cause.object in objects[each])]
+
+
+def fixable_rows(run: Run, rows: Sequence[Row]) -> Sequence[Row]:
+    """Return the rows to propose fixes for.
+
+    A planned run is about the application. So it leaves out shared rows, and the cells that have their root causes.
+    """
+    if run.plan is None:
+        return rows
+    shared = {cause.object for row in rows if row.shared for cell in row.cells for cause in cell.causes[:1]}
+    own = [row for row in rows if not row.shared]
+    shared -= {workload for row in own for workload in row.workloads}
+    return [
+        replace(row, cells=[cell for cell in row.cells if not cell.causes or cell.causes[0].object not in shared])
+        for row in own
+    ]
+
+
+def fixes_title(run: Run) -> str:
+    """Return the title of the list of fixes. In a planned run, the weaknesses come first."""
+    return "Fix first" if run.plan is None else "Fixes from the estimates"
 
 
 def rank_fixes(rows: Sequence[Row], controls: Iterable[Control]) -> list[Fix]:

@@ -15,15 +15,15 @@ import msgspec
 from markupsafe import Markup
 
 from evenkeel.base.result.model import Control, Finding, Proof, Run, Verdict, VerdictCounts, parse_timestamp
-from evenkeel.base.result.plan import PlanResult
-from evenkeel.report import graph, graph_layout, load_chart, overview, page, plan, teams, timeline, wording
-from evenkeel.report.fixes import Fix
+from evenkeel.report import graph, graph_layout, load_chart, overview, page, teams, timeline, weaknesses, wording
+from evenkeel.report.fixes import Fix, fixes_title
 from evenkeel.report.scopes import Scopes
 
 STYLES = ("colours.css", "timeline.css", "curves.css", "report.css", "matrix.css", "graph.css")
 SCRIPTS = ("filter.js", "matrix.js", "graph.js", "controls.js", "report.js")
 MAX_INLINE_FINDINGS = 25  # per control; the script renders further findings on demand
 MAX_OPEN_PASSES = 4  # if more faults passed, each is collapsed to one line
+MAX_OPEN_WEAKNESSES = 3  # each further one is collapsed to one line
 INITIALLY_VISIBLE_SERVICES = 12  # rows of the matrix that are visible before it is expanded
 MAX_VALUE_LENGTH = 300  # characters; run.json has a finding's complete value
 
@@ -33,7 +33,6 @@ def render(run: Run, digest: str = "") -> str:
     controls = sorted(run.controls, key=wording.worst_first)
     faults = sorted(enumerate(run.experiments, 1), key=lambda fault: fault[1].verdict is Verdict.PASS)
     scopes = Scopes(run)
-    planned = run.plan or PlanResult()
     return page.render_page(
         "report.html.j2",
         STYLES,
@@ -53,8 +52,9 @@ def render(run: Run, digest: str = "") -> str:
         fix_changes=_fix_changes,
         finding_verdict=_finding_verdict,
         loads=[(load, load_chart.draw(load)) for load in run.loads],
-        weaknesses=[f"{plan.describe_weakness(each)} {plan.remedy(each)}" for each in planned.weaknesses],
-        untested=plan.untested_lines(planned.untested),
+        weaknesses=weaknesses.of_run(run),
+        open_weaknesses=MAX_OPEN_WEAKNESSES,
+        fixes_title=fixes_title(run),
         overview=overview.build(run),
         graph=graph.build(run.matrix),
         box_size=(graph_layout.BOX_WIDTH, graph_layout.BOX_HEIGHT),

@@ -2,6 +2,8 @@
 
 The failure matrix comes first, as properties. Its cells count through the controls that report their causes.
 
+A planned run has a test case per weakness. It fails, unless the weakness is accepted or not confirmed.
+
 The verdict `fail` is a failure, and so is an `unknown` control in a strict run. All other verdicts except `pass` are
 reported as skipped, with their reason. An unfinished run gets an extra test case with an error, so that a partly
 evaluated cluster never appears to pass.
@@ -15,7 +17,8 @@ from msgspec import Struct
 
 from evenkeel.base.result.coverage import Coverage
 from evenkeel.base.result.model import Control, Experiment, Run, State, Verdict
-from evenkeel.report import coverage, page, teams, wording
+from evenkeel.base.result.plan import Weakness
+from evenkeel.report import coverage, page, plan, teams, weaknesses, wording
 
 MAX_FINDINGS = 200
 
@@ -36,6 +39,8 @@ def render(run: Run) -> str:
     suites: dict[str, list[Case]] = {"losses": []} if run.matrix is not None and run.matrix.rows else {}
     for name, controls in wording.group_by_layer(run.controls).items():
         suites[name or "other"] = [_control_case(control, strict=run.strict) for control in controls]
+    if cases := _plan_cases(weaknesses.of_run(run)):
+        suites["weaknesses"] = cases
     if run.experiments:
         suites["experiments"] = [_experiment_case(experiment) for experiment in run.experiments]
     if run.problems:
@@ -49,6 +54,29 @@ def render(run: Run) -> str:
             Case("the run came to its end", 0.0, "error", run.state.value, wording.headline(run)),
         ]
     return str(page.render_fragment("junit.xml.j2", run=run, suites=suites, teams=teams.totals([run])))
+
+
+def _plan_cases(found: weaknesses.Weaknesses) -> list[Case]:
+    """Return a case for each weakness, and one for everything that was not tested."""
+    cases = [_weakness_case(each, Verdict.FAIL) for each in found.to_fix]
+    cases += [_weakness_case(each, Verdict.WAIVED, f"Accepted by {each.accepted_by}.") for each in found.accepted]
+    cases += [_weakness_case(each, Verdict.UNKNOWN, weaknesses.doubt(each)) for each in found.unconfirmed]
+    if found.untested:
+        cases.append(Case("everything was tested", 0.0, "skipped", message=f"not tested: {'; '.join(found.untested)}"))
+    return cases
+
+
+def _weakness_case(weakness: Weakness, verdict: Verdict, remark: str = "") -> Case:
+    name = f"{weakness.kind} {' -> '.join(filter(None, (weakness.service, weakness.dependency)))}"
+    facts = {
+        "Measured": weakness.evidence,
+        "Revealed by": weakness.fault,
+        "Remedy": plan.remedy(weakness),
+        "Test": weakness.test_file,
+    }
+    lines = [f"{label}: {text}" for label, text in facts.items() if text]
+    message = f"{plan.describe_weakness(weakness)} {remark}".strip()
+    return _case(name, 0.0, verdict, message, lines, failed=verdict is Verdict.FAIL)
 
 
 def _coverage_cases(run: Run, covered: Coverage) -> list[Case]:

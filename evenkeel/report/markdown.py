@@ -12,9 +12,9 @@ from markupsafe import Markup
 
 from evenkeel.base.result.model import Run, Verdict, VerdictCounts
 from evenkeel.base.result.probe_summary import describe_probes
-from evenkeel.report import coverage, environments, matrix, matrix_notes, page, teams, wording
+from evenkeel.report import coverage, environments, matrix, matrix_notes, page, teams, weaknesses, wording
 from evenkeel.report.escaping import escape_markdown
-from evenkeel.report.fixes import rank_fixes
+from evenkeel.report.fixes import fixable_rows, fixes_title, rank_fixes
 
 ICONS = {
     Verdict.PASS: "✅",
@@ -50,7 +50,9 @@ def render(run: Run) -> str:
             },
             rows=rows,
             scenarios=matrix.columns(rows),
-            fixes=rank_fixes(rows, run.controls)[:MAX_FIXES],
+            weaknesses=weaknesses.of_run(run),
+            fixes=rank_fixes(fixable_rows(run, rows), run.controls)[:MAX_FIXES],
+            fixes_title=fixes_title(run),
             legend=matrix_notes.legend(rows),
             notes={
                 "Through dependencies": matrix_notes.chains(rows),

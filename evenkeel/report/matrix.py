@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.matrix import MATRIX_CONTROL, Basis, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.base.result.model import Run, Verdict
 from evenkeel.base.wording import join_truncated
-from evenkeel.report import wording
+from evenkeel.report import weaknesses, wording
 from evenkeel.report.service_counts import application_services, count_services, evaluated_services
 
 _EFFECT_TEMPLATES = {
@@ -134,7 +134,12 @@ def basis_summary(rows: Iterable[Row]) -> str:
 
 
 def run_headline(run: Run) -> str:
-    """Return the headline of the run's failure matrix. A reassuring one also says why the run does not pass."""
+    """Return the headline of the run's failure matrix. A reassuring one also says why the run does not pass.
+
+    That of a planned run is about its weaknesses, because the estimates are no part of its verdict.
+    """
+    if run.plan is not None:
+        return weaknesses.headline(run)
     return wording.with_part(run, _run_headline(run))
 
 

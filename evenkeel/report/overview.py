@@ -14,7 +14,7 @@ from evenkeel.base.result.matrix import FAULT_KINDS, ROLLOUT_KINDS, Cause, Cell,
 from evenkeel.base.result.measurement import Measurement, worst_measurement
 from evenkeel.base.result.model import Finding, Run
 from evenkeel.report import matrix, timeline, wording
-from evenkeel.report.fixes import Fix, objects_by_control, rank_fixes, remedy_of, reporting_controls
+from evenkeel.report.fixes import Fix, fixable_rows, objects_by_control, rank_fixes, remedy_of, reporting_controls
 from evenkeel.report.service_counts import application_services
 
 MAX_SERVICES = 2000  # the worst first; the filter can find only these
@@ -143,13 +143,14 @@ def build(run: Run) -> Overview:
     rows = matrix.worst_first((run.matrix or Matrix()).rows)
     applications = [row for row in rows if not row.shared]
     shared = [row for row in rows if row.shared]
-    cells = [cell for row in rows for cell in row.cells]
+    fixable = fixable_rows(run, rows)
+    cells = [cell for row in fixable for cell in row.cells]
     return Overview(
         run=run,
         scenarios=matrix.columns(rows),
         rows=applications[:MAX_SERVICES] + shared,  # shared services are always shown
         omitted_services=len(applications[MAX_SERVICES:]),
-        all_fixes=rank_fixes(rows, run.controls),
+        all_fixes=rank_fixes(fixable, run.controls),
         cells_over_limit=sum(cell.fails for cell in cells),
     )
 

@@ -14,7 +14,7 @@ from evenkeel.base.installation import content
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.probe_summary import describe_probes
 from evenkeel.base.result.verdict import VERDICTS
-from evenkeel.report import axis, coverage, matrix, matrix_notes, scopes, wording
+from evenkeel.report import axis, coverage, matrix, matrix_notes, plan, scopes, wording
 
 TEMPLATES = content.folder("reports") / "templates"
 FILTERS = (
@@ -63,6 +63,8 @@ FILTERS = (
         matrix_notes.marks,
         coverage.describe_coverage,
         coverage.gap_lines,
+        plan.describe_weakness,
+        plan.remedy,
     ),
 )
 """Functions that templates use as filters, under their own names."""

@@ -3,36 +3,100 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
-from evenkeel.base.result.plan import Untested, Weakness, WeaknessKind
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Stage, Subject, Untested, Weakness, WeaknessKind
 from evenkeel.base.wording import join_truncated
 
 MAX_NAMES = 8
+_ACTIONS: Mapping[Scenario | Stage, str] = {
+    Stage.SILENT: "drop the packets of {}",
+    Stage.SLOW: "delay the calls of {} under twice the load",
+    Stage.GONE: "let a pod of {} vanish",
+    Stage.AWAY_AT_START: "start the callers of {} without it",
+    Scenario.POD: "kill one pod of {}",
+    Scenario.ROLLOUT: "roll out {}",
+    Scenario.NODE: "cut the power of node {}",
+    Scenario.ZONE: "cut the power of zone {}",
+    Scenario.CONTROL_PLANE: "cut the power of control-plane node {}",
+    Scenario.DRAIN: "drain node {}",
+}
 _WEAKNESSES = {
+    WeaknessKind.READY_TOO_EARLY: (
+        "Ready too early: new pods of {service} get requests before they can serve them.",
+        "Let its readiness probe succeed only when it has warmed up.",
+    ),
+    WeaknessKind.CUT_AT_SHUTDOWN: (
+        "Requests cut at shutdown: pods of {service} stop serving while they still have requests.",
+        "After a preStop sleep, finish open requests and close kept-alive connections before exiting.",
+    ),
+    WeaknessKind.STATE_LOST: (
+        "State lost with a pod: what clients need is gone when a pod of {service} is replaced.",
+        "Keep that state outside the pod: in a volume, a shared store or a signed cookie.",
+    ),
+    WeaknessKind.WORK_LOST: (
+        "Work lost: jobs or writes that were accepted are lost when {service} is disrupted.",
+        "Acknowledge a write only when it is durable, and a job only when it is done.",
+    ),
+    WeaknessKind.NO_RECOVERY: (
+        "No recovery: {service} stays broken after {dependency} is back.",
+        "Make its client look the name up again, and reconnect, after an error.",
+    ),
+    WeaknessKind.MISSING_TIMEOUT: (
+        "Missing timeout: {service} keeps waiting when {dependency} does not respond.",
+        "Give that call a timeout of a few seconds, both for connecting and for the response.",
+    ),
+    WeaknessKind.COUPLED_READINESS: (
+        "Readiness tied to a dependency: {service} turns unready without {dependency}, although it can serve.",
+        "Let its readiness probe check only its own process.",
+    ),
+    WeaknessKind.COUPLED_LIVENESS: (
+        "Liveness tied to a dependency: {service} is killed when {dependency} is slow or silent.",
+        "Let its liveness probe check only its own process, and not wait behind requests.",
+    ),
+    WeaknessKind.COUPLED_START: (
+        "Can't start without a dependency: {service} needs {dependency} to start, but not to serve.",
+        "Look the name up, and connect, on first use instead of at the start.",
+    ),
+    WeaknessKind.RESTARTS: (
+        "Coupled restart: containers of {service} restart when {dependency} is slow or silent.",
+        "Retry the call instead of exiting.",
+    ),
     WeaknessKind.HIDDEN_DEPENDENCY: (
         "Hidden hard dependency: {service} fails without {dependency}, and no manifest says so.",
         "Give it a fallback, or accept this with the annotation `evenkeel.dev/depends-on: {dependency}=hard`.",
     ),
-    WeaknessKind.MISSING_TIMEOUT: (
-        "Missing timeout: {service} hangs while {dependency} does not respond.",
-        "Set a timeout on that call.",
+    WeaknessKind.FAILED_REQUESTS: (
+        "Requests fail when {service} is disrupted. The evidence shows no cause.",
+        "Run its test with `--pod-logs`, and read the logs.",
     ),
-    WeaknessKind.NO_RECOVERY: (
-        "No recovery: {service} stays broken after {dependency} is back.",
-        "Make its client reconnect after an error.",
-    ),
-    WeaknessKind.RESTARTS: (
-        "Coupled restart: containers of {service} restart while {dependency} is blocked.",
-        "Let its liveness probe check only its own process, and retry the call instead of exiting.",
+    WeaknessKind.LIMIT_EXCEEDED: (
+        "Outage over the limit: {service} fails for longer than its tier allows.",
+        "Add a replica or shorten its start, or give it a tier that allows this.",
     ),
 }
 
 
-def describe_weakness(weakness: Weakness) -> str:
-    """Return one sentence that names the weakness."""
-    dependency = weakness.dependency or "a dependency"
-    return _WEAKNESSES[weakness.kind][0].format(service=weakness.service, dependency=dependency)
+def describe_action(kind: Scenario | Stage, targets: Iterable[str], prefix: str = "") -> str:
+    """Return what a fault does, such as "roll out cart". A call is `caller=dependency`."""
+    names = [" -> ".join(name.removeprefix(prefix) for name in target.split("=")) for target in targets]
+    return _ACTIONS[kind].format(", ".join(names) or "with etcd's leader")
+
+
+def describe_fault(subject: Subject) -> str:
+    """Return what is done to test a subject."""
+    if subject.kind in (Stage.SILENT, Stage.SLOW):
+        return describe_action(subject.kind, [f"{subject.service}={subject.dependency}"])
+    if subject.scenario is None or subject.scenario.traits.hits_one_workload:
+        return describe_action(subject.kind, [subject.dependency or subject.service])
+    return subject.scenario.traits.separate_event
+
+
+def describe_weakness(weakness: Weakness, prefix: str = "") -> str:
+    """Return one sentence that names the weakness. Names are shown without `prefix`."""
+    service, dependency = (name.removeprefix(prefix) for name in (weakness.service, weakness.dependency))
+    return _WEAKNESSES[weakness.kind][0].format(service=service, dependency=dependency or "a dependency")
 
 
 def remedy(weakness: Weakness) -> str:
@@ -43,12 +107,20 @@ def remedy(weakness: Weakness) -> str:
 
 
 def untested_lines(untested: Iterable[Untested], prefix: str = "") -> list[str]:
-    """Return one line for each scenario and reason, with the services that it applies to, without `prefix`."""
-    names = defaultdict(list)
+    """Return one line for each reason, with the faults and the services that it applies to, without `prefix`."""
+    subjects = defaultdict(list)
     for each in untested:
-        subject = each.subject
+        subjects[each.reason].append(each.subject)
+    return [f"{_describe_subjects(each, prefix)}: {reason}" for reason, each in subjects.items()]
+
+
+def _describe_subjects(subjects: Iterable[Subject], prefix: str = "") -> str:
+    """Return a text such as "pod, rollout (cart, web); silent (web -> db)"."""
+    kinds: dict[str, dict[str, None]] = defaultdict(dict)
+    for subject in subjects:
         ends = [name.removeprefix(prefix) for name in (subject.service, subject.dependency) if name]
-        names[subject.column, each.reason].append(" -> ".join(ends))
-    return [
-        f"{column} ({join_truncated(sorted(each), MAX_NAMES)}): {reason}" for (column, reason), each in names.items()
-    ]
+        kinds[" -> ".join(ends)][subject.stage or subject.column] = None
+    names = defaultdict(list)
+    for name, of_name in kinds.items():
+        names[", ".join(sorted(of_name))].append(name)
+    return "; ".join(f"{kind} ({join_truncated(sorted(each), MAX_NAMES)})" for kind, each in names.items())

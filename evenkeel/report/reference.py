@@ -31,7 +31,10 @@ so it is never half written. A selected control that has not been evaluated yet 
 This page is generated from `evenkeel/base/result/model.py`. It describes the types that most scripts read.
 `evenkeel report schema` prints the JSON Schema, which describes every field of every type.
 """
-DESCRIBED_TYPES = ("Run", "Control", "Finding", "Verdict", "Matrix", "Row", "Cell", "Scenario", "Effect", "Basis")
+DESCRIBED_TYPES = (
+    *("Run", "Control", "Finding", "Verdict", "Matrix", "Row", "Cell", "Scenario", "Effect", "Basis"),
+    *("PlanResult", "Weakness", "WeaknessKind"),
+)
 JSON_TYPE_LABELS = {"number": "float", "integer": "int", "boolean": "bool", "": "any JSON"}
 
 

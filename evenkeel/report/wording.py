@@ -23,6 +23,7 @@ from evenkeel.base.result.model import (
     map_strings,
     parse_timestamp,
 )
+from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.result.verdict import VERDICTS
@@ -240,7 +241,34 @@ def worst_first(control: Control) -> tuple[int, int, str]:
 
 def headline(run: Run) -> str:
     """Summarize the run in one sentence."""
+    if run.plan is not None and run.state is State.FINISHED:
+        return with_part(run, _describe_plan(run, run.plan))
     return with_part(run, _describe_verdict(run))
+
+
+def _describe_plan(run: Run, plan: PlanResult) -> str:
+    """Count the weaknesses and the tests. If none is to be fixed, whatever stands against a pass comes first."""
+    done = [each.subject for each in plan.tested if each.verdict is not Verdict.UNKNOWN]
+    tests = f"{count(len(done), 'test')} of {count(len({each.service for each in done}), 'service')}"
+    accepted = sum(bool(each.accepted_by) for each in plan.weaknesses)
+    to_fix = len(plan.weaknesses) - accepted
+    if not to_fix and run.summary.verdict is Verdict.FAIL:
+        return _describe_verdict(run)
+    left_out = len(plan.untested) + len(plan.tested) - len(done)
+    doubts = [
+        f"{count(len(plan.unconfirmed), 'suspected weakness')} not confirmed" if plan.unconfirmed else "",
+        f"{count(left_out, 'test')} without a result" if left_out else "",
+    ]
+    doubt = ", ".join(filter(None, doubts))
+    known = f" {count(accepted, 'known weakness')} accepted." if accepted else ""
+    if to_fix:
+        return f"{count(to_fix, 'weakness')} found in {tests}{f'; {doubt}' if doubt else ''}.{known}"
+    if not done and not accepted and not plan.unconfirmed:
+        return "Nothing was measured, so nothing is known about weaknesses."
+    found = f"No {'new ' if accepted else ''}weakness {'confirmed' if plan.unconfirmed else 'found'} in {tests}.{known}"
+    if run.summary.verdict is Verdict.UNKNOWN:
+        return f"Inconclusive: {doubt or 'not everything could be evaluated'}. {found}"
+    return f"Partly tested: {doubt}. {found}" if doubt else found
 
 
 def with_part(run: Run, sentence: str) -> str:

@@ -26,6 +26,7 @@ __all__ = [
     "FaultBlock",
     "Figures",
     "InstantSample",
+    "Journey",
     "LoadOutcome",
     "NotApplicable",
     "Outcome",
@@ -43,6 +44,7 @@ MODULES = {
     "Client": "evenkeel.testing.clients",
     "Figures": "evenkeel.testing.clients",
     "Writes": "evenkeel.testing.clients",
+    "Journey": "evenkeel.testing.clients",
     "eventually": "evenkeel.testing.waiting",
     "InstantSample": "evenkeel.kube.prometheus.client",
     "Outcome": "evenkeel.testing.outcome",
@@ -62,7 +64,7 @@ if TYPE_CHECKING:
     from evenkeel.kube.prometheus.client import InstantSample
     from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
     from evenkeel.testing.api import Chaos
-    from evenkeel.testing.clients import Client, Figures, Writes
+    from evenkeel.testing.clients import Client, Figures, Journey, Writes
     from evenkeel.testing.fault_block import FaultBlock
     from evenkeel.testing.load_outcome import LoadOutcome
     from evenkeel.testing.outcome import Outcome, RequestStats

@@ -18,6 +18,7 @@ from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.pytest_options import is_set, usable_flag
 from evenkeel.base.result.model import Experiment, Verdict
 from evenkeel.chaos.checks import evaluation
+from evenkeel.chaos.clients.functions import journeys
 from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.read_back import ReadBack
 from evenkeel.chaos.clients.functions.schedule import Schedule
@@ -40,11 +41,21 @@ from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
 from evenkeel.testing import aiming, changes, controls, load_outcome
 from evenkeel.testing.block_record import BlockRecord
-from evenkeel.testing.clients import AnyClient, Client, FunctionClient, LocustClient, Writes, outage_over, running
+from evenkeel.testing.clients import (
+    AnyClient,
+    Client,
+    FunctionClient,
+    Journey,
+    LocustClient,
+    Writes,
+    outage_over,
+    running,
+)
 from evenkeel.testing.fault_block import FaultBlock, entered, result_of
 from evenkeel.testing.load_outcome import LoadOutcome
 from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
+from evenkeel.testing.probe_client import ProbeClient
 from evenkeel.testing.running_test import Request
 from evenkeel.testing.with_check import WithCheck
 
@@ -165,7 +176,7 @@ class Chaos:
         settings = self._settings_with(app=app or (named.workload and (named.workload,)))
         settings = changes.with_applications(settings, named, names_app=app is not None or self._run_names_app())
         fault = Patch(named, patch, settings.open_cluster().confined_to, stuck=stuck)
-        return self._block(changes.experiment(fault), fault, settings)
+        return self._block(runner.experiment_of(fault), fault, settings)
 
     def observe(self, *, app: str | None = None) -> AbstractContextManager[FaultBlock]:
         """Follow an application while the code in a `with` statement changes it, such as by `helm upgrade`.
@@ -207,6 +218,27 @@ class Chaos:
 
     def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
         return self._with_check.expect(f"client {client.name}", running(client, self._clients, self._faults))
+
+    def probe(self, service: str, request: str | None = None) -> AbstractContextManager[Client]:
+        """Send requests to a Service from a pod in the cluster during a `with` statement, as a `client`.
+
+        An HTTP request is sent on new connections, on kept-alive ones without retries, and in a session with cookies.
+        `Figures.request` has each manner under a name such as "GET / to shop/web (kept alive)". A response fails if it
+        is later than the request's timeout, and has "timed out" if there is none within 10 seconds. The pod avoids the
+        nodes of the Service's pods if it can.
+
+        Args:
+            service: The Service, as [NAMESPACE/]NAME.
+            request: A method and a path, such as "GET /cart", which selects one of the policy's `probes`. A GET request
+                need not be defined there. The default is all of the policy's; without any, it is `GET /` if the Service
+                responds to that, or else its health check.
+        """
+        __tracebackhide__ = True
+        self._before_fault()
+        qualified = (
+            service if "/" in service else f"{aiming.namespace(self._settings, None, self._run_names_app())}/{service}"
+        )
+        return self._client(ProbeClient(self._settings, qualified, request))
 
     def client(
         self, call: Callable[[], object], *, rate: float = 10, timeout_s: float = 5, name: str | None = None
@@ -255,6 +287,33 @@ class Chaos:
             ValueError: `rate` or `timeout_s` is not a positive, finite number.
         """
         return self._client(Writes(write, read_back, rate, timeout_s))
+
+    def journey(
+        self, source: str | Callable[[], object], *, rate: float = 2, timeout_s: float = 10
+    ) -> AbstractContextManager[Journey]:
+        """Repeat a function or an existing test during a `with` statement, as a `client` that also finds lost work.
+
+        The function may return a check: a plain or async function that says later whether the accepted job is done, or
+        the write is stored. A check holds if it returns a true value that is no failure as for `client`. One that is no
+        lambda may assert instead, and return nothing. Checks run in several threads at once, beside the calls, so they
+        must not share a connection that is not thread-safe.
+
+        A test runs in a pytest process of its own, with the same fixtures each time. It has no check, and fails if it
+        skips itself.
+
+        Args:
+            source: A plain or async function without arguments, or "PATH::NAME" with PATH relative to the test's file.
+                If NAME starts with `test`, this is a pytest node id, which may have a class or parameters.
+            rate: The calls a second.
+            timeout_s: The seconds after which a call has failed, or a check has not answered.
+
+        Raises:
+            ValueError: `rate` or `timeout_s` is not a positive, finite number.
+        """
+        if isinstance(source, str):
+            file, separator, name = source.partition("::")
+            source = f"{self._request.path.parent / file}{separator}{name}"
+        return self._client(Journey(journeys.Journey(source, rate=rate, timeout_s=timeout_s)))
 
     def locust(
         self,

@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.changes.observed import ObservedChange
 from evenkeel.chaos.faults.changes.patch import NamedObject
 from evenkeel.chaos.faults.experiment import Experiment
@@ -17,19 +18,6 @@ from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest
 from evenkeel.testing import aiming
 from evenkeel.testing.fault_block import FaultBlock
-
-
-def experiment(fault: Fault) -> Experiment:
-    """Return the experiment for a fault that has no file."""
-    return Experiment(
-        name=fault.id,
-        title=fault.title.capitalize(),
-        fault=fault.id,
-        target=next(iter(fault.targets)),
-        observe_s=fault.timing.observe_s,
-        healthy_within_s=fault.timing.healthy_within_s,
-        settle_s=fault.timing.settle_s,
-    )
 
 
 def find_object(name: str, run: Settings, app: str | None, run_names_app: bool) -> NamedObject:
@@ -54,5 +42,5 @@ def observing(
 ) -> Iterator[FaultBlock]:
     """Follow the applications within a block that injects nothing."""
     __tracebackhide__ = True
-    with closing(ObservedChange()) as fault, block(experiment(fault), fault, settings) as change:
+    with closing(ObservedChange()) as fault, block(runner.experiment_of(fault), fault, settings) as change:
         yield change

@@ -1,4 +1,4 @@
-"""The objects that `chaos.client`, `chaos.writes` and `chaos.locust` yield."""
+"""The objects that `chaos.client`, `chaos.writes`, `chaos.journey` and `chaos.locust` yield."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from evenkeel.base.result.model import Target
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients import figures
 from evenkeel.chaos.clients.figures import NotMeasuredError, Span
-from evenkeel.chaos.clients.functions import read_back
+from evenkeel.chaos.clients.functions import journeys, read_back
 from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.schedule import Schedule
 from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
@@ -37,6 +37,7 @@ AnyClient = TypeVar("AnyClient", bound="Client")
 
 POLL_S = 0.05
 MIN_WARM_UP_S = 3.0
+CHECK_PATIENCE_S = 30.0
 _MISTAKES = (NameError, ImportError, AttributeError, TypeError)  # in the function itself: no fault explains them
 
 
@@ -232,8 +233,12 @@ class FunctionClient(Client):
 
     def _start(self, *, disturbed: bool) -> float:
         __tracebackhide__ = True
+        self._schedule.start()
+        return self._warm_up(disturbed=disturbed)
+
+    def _warm_up(self, *, disturbed: bool) -> float:
+        __tracebackhide__ = True
         schedule = self._schedule
-        schedule.start()
         deadline = time.monotonic() + max(MIN_WARM_UP_S, schedule.timeout_s)
         while not (history := self._recorded()).problem:
             calls = history.calls
@@ -292,6 +297,51 @@ class Writes(FunctionClient):
         if not found[kind] and len(found[LOST]) == sum(not write.error for write in writes):
             raise NotMeasuredError("read_back returns none of the writes; it must return all of them each time")
         return found[kind]
+
+
+class Journey(FunctionClient):
+    """A client whose calls may return checks of the work that was accepted. `Chaos.journey` yields it.
+
+    Each use of `lost` evaluates all checks again, so it also shows what a fault after the block has done.
+    """
+
+    def __init__(self, journey: journeys.Journey) -> None:
+        super().__init__(journey.schedule)
+        self._journey = journey
+
+    @property
+    def lost(self) -> int:
+        """The number of accepted calls whose check does not hold. A call that failed or timed out is never lost.
+
+        Checks are retried until none has begun to hold for 30 seconds. It is not measured if no call has returned a
+        check, if one can't reach its server and no other shows a loss, or if a backlog still drains after 2 minutes.
+        """
+        __tracebackhide__ = True
+        return self._figure("lost", self._lost)
+
+    def _lost(self, span: Span) -> int:
+        if span.history.problem:
+            raise NotMeasuredError(span.history.problem)
+        settlement = self._journey.settle(NEVER, CHECK_PATIENCE_S)
+        if settlement.problem:
+            raise NotMeasuredError(settlement.problem)
+        if not settlement.accepted:
+            raise NotMeasuredError("no call has returned a check; return a function that says whether the work is done")
+        return settlement.lost
+
+    def _start(self, *, disturbed: bool) -> float:
+        __tracebackhide__ = True
+        try:
+            self._journey.start()
+        except journeys.JourneyError as error:
+            raise pytest.fail.Exception(str(error), pytrace=False) from None
+        return self._warm_up(disturbed=disturbed)
+
+    def _recorded(self) -> CallHistory:
+        return self._journey.history(self._started)
+
+    def _stop(self) -> None:
+        self._journey.stop()
 
 
 class LocustClient(Client):

@@ -46,6 +46,21 @@ class FaultBlock:
         return self._run.times
 
     @property
+    def restarts(self) -> int:
+        """How often containers of the application's pods have restarted since the injection.
+
+        For a fault on dependencies, that is the first caller. The test fails if the block has no application.
+        """
+        __tracebackhide__ = True
+        if not self._run.context.applications:
+            pytest.fail(f"{self} follows no pods: name an application with app=")
+        restarts = 0
+        for change in self._run.observed.changes_to(f"pods/{self._run.context.app_name}"):
+            before = {pod.uid: pod.restarts for pod in change.old or ()}
+            restarts += sum(pod.restarts - before.get(pod.uid, 0) for pod in change.new or ())
+        return restarts
+
+    @property
     def outcome(self) -> Outcome:
         """What was measured with `probes=True`. Reading it within the block, or without probes, fails the test."""
         __tracebackhide__ = True

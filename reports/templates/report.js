@@ -16,6 +16,11 @@
     ].filter(Boolean).join(" ");
   };
 
+  const describeWeaknesses = () => {
+    const matching = all(".weakness:not([hidden])").length;
+    return matching ? `${number(matching)} ${matching === 1 ? "weakness matches" : "weaknesses match"} the filter.` : "No weakness to fix matches the filter.";
+  };
+
   const describeResults = (controls) => {
     const having = (verdict) =>
       [["control", controls.filter((control) => control.verdict === verdict)], ["fault", all(`.fault[data-verdict=${verdict}]:not([hidden])`)], ["load test", all(`.load[data-verdict=${verdict}]:not([hidden])`)]]
@@ -50,7 +55,8 @@
     document.getElementById("filtered").hidden = !isFiltered();
     document.querySelector("#filtered b").textContent = terms.map(([name, value]) => `${name} “${value}”`).join(", ");
     document.body.classList.toggle("is-filtered", isFiltered());
-    headline.textContent = isFiltered() ? `${describeServices(services)} ${describeResults(controls)}` : wholeHeadline;
+    const found = "planned" in headline.dataset ? describeWeaknesses() : describeServices(services);
+    headline.textContent = isFiltered() ? `${found} ${describeResults(controls)}` : wholeHeadline;
   });
 
   let opened = [];

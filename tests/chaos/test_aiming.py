@@ -189,8 +189,9 @@ def test_a_zone_outage_hits_the_busiest_zone_by_default(settings: Settings) -> N
 
 def test_a_plan_aims_at_all_workloads_of_a_fault(settings: Settings) -> None:
     shop = applications.application(*map(applications.service, ("shop/a", "shop/b", "shop/c")))
-    prepared = experiments.prepare(shop, PlannedFault(Scenario.POD, ("shop/b", "shop/c"), ()), settings).settings
-    assert prepared.on == NamedWorkloads(application.parse("service/shop/b,service/shop/c"))
+    [prepared] = experiments.prepare(shop, PlannedFault(Scenario.POD, ("shop/b", "shop/c"), ()), settings)
+    hit = tuple(application.Application("Deployment", "shop", name, service=name) for name in "bc")
+    assert prepared.settings.on == NamedWorkloads(hit)
 
 
 def test_a_blocked_drain_goes_on_when_its_budget_is_relaxed(api: FakeApi, chaos: Chaos) -> None:

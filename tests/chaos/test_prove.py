@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import dataclasses
+import signal
 from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from msgspec.structs import replace
 from typer.testing import CliRunner
 
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
-from evenkeel.base.result.model import Experiment, State, Verdict
-from evenkeel.base.result.plan import Omission, Subject, Untested, Weakness, WeaknessKind
-from evenkeel.chaos.context.application import parse
+from evenkeel.base.result.model import Experiment, Run, State, Verdict
+from evenkeel.base.result.plan import Omission, Subject, Untested
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.prove import experiments
@@ -23,9 +22,12 @@ from evenkeel.chaos.prove.scope import Scope
 from evenkeel.cli import prove, prove_text
 from evenkeel.cli.output import wrap_to_terminal
 from evenkeel.cli.prove_runner import execute, exit_status
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.report import runs
+from evenkeel.report.plan import describe_weakness
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.prove.applications import application, cell, service
+from tests.chaos.prove.trials import Failing, Rehearsal, requests, trial
 from tests.report.measurements import ONE_THIRD, experiment, target
 
 UPGRADE = Cell(scenario=Scenario.UPGRADE, effect=Effect.OK)
@@ -35,8 +37,24 @@ NODE_FAILURE = PlannedFault(Scenario.NODE, ("a",), (Subject("shop/cart", Scenari
 
 def findings_of(result: Experiment) -> Findings:
     findings = Findings()
-    findings.add_cells(SHOP, NODE_FAILURE, result)
+    findings.add(SHOP, NODE_FAILURE, result, trial(NODE_FAILURE, requests("shop/cart")))
     return findings
+
+
+def exit_code(findings: Findings, *untested: Untested, named: bool = False) -> int:
+    planned = findings.plan_result([*findings.unmeasured.values(), *untested])
+    return exit_status(planned, findings.experiments, named=named)[0]
+
+
+def plan_run_with(findings: Findings, directory: Path) -> Mock:
+    plan_run = Mock(findings=findings, scope=Scope(service="shop/cart"), observations=None, problems=[])
+    plan_run.estimates.snapshot.cluster = {"name": "prod", "provider": "kubeconfig"}
+    plan_run.estimates.matrix = Matrix(rows=[SHOP.services["shop/cart"].row])
+    plan_run.settings = Settings(profile="kubeadm", run_directory=str(directory))
+    plan_run.plan = Plan([], [])
+    plan_run.blast_radii.return_value = []
+    plan_run.untested.return_value = []
+    return plan_run
 
 
 @pytest.mark.parametrize(
@@ -60,36 +78,31 @@ def test_invalid_input_is_rejected_and_nothing_is_changed(
 
 def test_only_the_requested_scenarios_are_selected() -> None:
     assert [each.scenario for each in Scope(service="shop/cart", columns=["node"]).subjects(SHOP)] == [Scenario.NODE]
-    assert len(Scope(service="shop/cart").subjects(SHOP)) == 2
-    with pytest.raises(UsageError, match="choose from pod, node"):
+    assert len(Scope(service="shop/cart").subjects(SHOP)) == 3
+    with pytest.raises(UsageError, match="choose from pod, rollout, node"):
         Scope(service="shop/cart", columns=["nodes"]).check(SHOP)
 
 
-def test_the_services_that_are_hit_come_first_and_all_others_are_probed_too() -> None:
-    shop = application(service("shop/web"), service("shop/agent", kind="DaemonSet"), service("shop/db"))
-    assert experiments.with_probed_services(Settings(), shop, ["shop/db"]).app == parse(
-        "service/shop/db,service/shop/web"
-    )
-    with pytest.raises(UsageError, match=r"exactly one workload .*behind it is DaemonSet"):
-        Scope(service="shop/agent").check(application(shop.services["shop/agent"]))
+def test_a_node_fault_probes_the_services_that_it_hits_first_and_all_others_too() -> None:
+    shop = application(service("shop/web", nodes="b"), service("shop/job", kind="Job"), service("shop/cart"))
+    [prepared] = experiments.prepare(shop, NODE_FAILURE, Settings(profile="kind"))
+    assert [each.service for each in prepared.settings.applications] == ["cart", "web"]
+    with pytest.raises(UsageError, match=r"exactly one workload .*behind it is Job"):
+        Scope(service="shop/job").check(application(shop.services["shop/job"]))
 
 
 def test_a_fault_is_rolled_back_in_time_for_the_limit() -> None:
     fault = dataclasses.replace(NODE_FAILURE, recovery_s=350, seconds=400)
     settings = Settings(profile="kind")
-    assert experiments.prepare(SHOP, fault, settings).experiment.observe_s[1] == 460
-    assert experiments.prepare(SHOP, fault, settings, remaining_s=420).experiment.observe_s[1] == 370
-
-
-def test_a_refuted_estimate_fails_the_report_and_explains_the_exit_code() -> None:
-    result = experiment(target(129))
-    assert exit_status(findings_of(result), [], named=True) == (1, "node: the estimate was refuted")
-    assert findings_of(result).experiments[0].verdict is Verdict.FAIL
+    assert experiments.prepare(SHOP, fault, settings)[0].experiment.observe_s[1] == 460
+    assert experiments.prepare(SHOP, fault, settings, remaining_s=420)[0].experiment.observe_s[1] == 370
 
 
 def test_a_confirmed_estimate_over_its_limit_explains_the_exit_code() -> None:
     failed = experiment(target(50, 1 / 3, verdict=Verdict.FAIL), verdict=Verdict.FAIL)
-    assert exit_status(findings_of(failed), [], named=True) == (1, "node: an outage was longer than the policy allows")
+    findings = findings_of(failed)
+    code, reason = exit_status(findings.plan_result([]), findings.experiments, named=True)
+    assert (code, reason) == (1, "power-cut: an outage was longer than the policy allows")
 
 
 @pytest.mark.parametrize("planned", [NODE_FAILURE.subjects, ()], ids=["planned", "bystander"])
@@ -100,20 +113,20 @@ def test_a_cell_over_its_limit_fails_although_its_estimate_is_confirmed(
     estimate = Cell(scenario=Scenario.NODE, fault="F-04", effect=Effect.OUT, seconds=4, allowed_s=allowed_s)
     result = experiment(target(4, budget_s=5))
     findings = Findings()
-    findings.add_cells(
-        application(service("shop/cart", estimate)), PlannedFault(Scenario.NODE, ("a",), planned), result
-    )
-    assert set(findings.verdicts) == {Verdict.FAIL if fails else Verdict.PASS}
-    assert (exit_status(findings, [], named=True)[0] == 1) is fails
+    fault = PlannedFault(Scenario.NODE, ("a",), planned)
+    findings.add(application(service("shop/cart", estimate)), fault, result, trial(fault))
+    verdicts = {each.verdict for each in findings.experiments} | {each.verdict for each in findings.tested.values()}
+    assert verdicts == {Verdict.FAIL if fails else Verdict.PASS}
+    assert (exit_code(findings) == 1) is fails
     assert (result.verdict, result.checks) == (Verdict.PASS, [])
 
 
 def test_a_passed_experiment_that_did_not_probe_the_service_proves_nothing() -> None:
-    assert exit_status(findings_of(experiment(target(0, kind="api-read"))), [], named=False)[0] == 5
+    assert exit_code(findings_of(experiment(target(0, kind="api-read")))) == 5
 
 
 def test_a_run_without_a_fault_proves_nothing() -> None:
-    assert exit_status(Findings(), [], named=False) == (5, "nothing was tested")
+    assert exit_code(Findings()) == 5
 
 
 @pytest.mark.parametrize(
@@ -127,8 +140,8 @@ def test_a_run_without_a_fault_proves_nothing() -> None:
     ],
 )
 def test_one_confirmed_cell_does_not_hide_one_that_was_refused(omission: Omission, named: bool, code: int) -> None:
-    untested = [Untested(Subject("shop/cart", Scenario.DRAIN), omission, "")]
-    assert exit_status(findings_of(experiment(target(50, 1 / 3))), untested, named=named)[0] == code
+    untested = Untested(Subject("shop/cart", Scenario.DRAIN), omission, "")
+    assert exit_code(findings_of(experiment(target(50, 1 / 3))), untested, named=named) == code
 
 
 def test_tcp_connects_confirm_reachability_only(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -141,20 +154,18 @@ def test_tcp_connects_confirm_reachability_only(monkeypatch: pytest.MonkeyPatch)
     assert max(map(len, output.splitlines())) <= 80
 
 
-def test_a_weakness_is_named_once_and_fails_its_experiment_and_the_run() -> None:
-    result = experiment(target(50, 1 / 3))
-    findings = findings_of(result)
-    weakness = Weakness(WeaknessKind.NO_RECOVERY, "shop/cart", "shop/db", "it still failed")
-    findings.add_weaknesses([replace(weakness, dependency=""), weakness, replace(weakness, dependency="")])
-    summary = prove_text.namespace_summary(findings, [], "", "shop/")
-    assert summary.count("No recovery: shop/cart stays broken after") == 1
-    assert findings.experiments[0].verdict is findings.cells[0].result.verdict is Verdict.FAIL
-    assert exit_status(findings, [], named=False) == (1, "weaknesses in shop/cart")
-
-
-def test_a_run_that_blocked_no_dependency_does_not_claim_that_there_is_no_weakness() -> None:
-    summary = prove_text.namespace_summary(findings_of(experiment(target(50, 1 / 3))), [], "", "shop/")
-    assert "would not have been found" in summary
+def test_the_summary_fits_a_screen_and_begins_with_the_weaknesses(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+    names = [f"shop/service-{number}" for number in range(12)]
+    shop = application(*(service(name, cell(Scenario.POD), cell(Scenario.ROLLOUT), replicas=2) for name in names))
+    sent = [requests(names[0], Failing(15, 19)), *map(requests, names[1:])]
+    run = Rehearsal(shop).run(lambda fault: trial(fault, *sent[names[0] not in fault.targets :]), time_for=3)
+    planned = run.findings.plan_result(run.untested)
+    recorded = Run(id="a", started="2026-01-31T09:30:00Z", plan=planned, experiments=run.findings.experiments)
+    lines = wrap_to_terminal(prove_text.summary(recorded, "shop/"), hanging=3).strip().splitlines()
+    assert describe_weakness(planned.weaknesses[0], "shop/").startswith(lines[1].removeprefix("  1. "))
+    assert (len(lines) <= 24, max(map(len, lines)) <= 80) == (True, True)
+    assert " ".join(" ".join(lines).split()).count(planned.untested[0].reason) == 1
 
 
 def test_summary_names_the_fault_in_which_each_request_of_the_locustfile_failed_longest() -> None:
@@ -173,16 +184,33 @@ def test_summary_does_not_say_that_a_request_never_failed_when_locust_ended_earl
 
 
 def test_a_run_is_recorded_and_compared_with_the_one_before(tmp_path: Path) -> None:
-    plan_run = Mock(findings=findings_of(experiment(target(3))), scope=Scope(service="shop/cart"), observations=None)
-    plan_run.estimates.snapshot.cluster = {"name": "prod", "provider": "kubeconfig"}
-    plan_run.estimates.matrix = Matrix(rows=[SHOP.services["shop/cart"].row])
-    plan_run.settings = Settings(profile="kubeadm", run_directory=str(tmp_path))
-    plan_run.plan = Plan([], [])
-    plan_run.blast_radii.return_value = []
-    plan_run.untested.return_value = []
+    plan_run = plan_run_with(findings_of(experiment(target(3))), tmp_path)
     codes = [execute(plan_run), execute(plan_run)]
     recorded = runs.read_run(tmp_path / runs.RUN_FILE)
     assert (recorded.state, recorded.summary.exit_code) == (State.FINISHED, codes[1])
     assert (recorded.cluster.name, recorded.profile.name, len(recorded.experiments)) == ("prod", "kubeadm", 1)
     assert recorded.diff_from_earlier is not None
     assert (tmp_path / "report.html").is_file()
+
+
+@pytest.mark.parametrize(
+    ("problems", "error", "code"),
+    [([], None, 0), (["shop/cart still fails"], None, 5), ([], ClusterError("no connection"), 5)],
+)
+def test_a_run_that_leaves_a_service_broken_or_ends_with_an_error_is_no_pass(
+    problems: list[str], error: Exception | None, code: int, tmp_path: Path
+) -> None:
+    plan_run = plan_run_with(findings_of(experiment(target(50, 1 / 3))), tmp_path)
+    plan_run.problems, plan_run.run_faults.side_effect = problems, error
+    assert execute(plan_run) == code
+
+
+def test_sigterm_between_two_faults_removes_the_clients_and_writes_the_report(tmp_path: Path) -> None:
+    def terminate(*_: object) -> None:
+        assert callable(signal.getsignal(signal.SIGTERM))
+        signal.raise_signal(signal.SIGTERM)
+
+    plan_run = plan_run_with(Findings(), tmp_path)
+    plan_run.run_faults.side_effect = terminate
+    assert (execute(plan_run), plan_run.close.called) == (2, True)
+    assert runs.read_run(tmp_path / runs.RUN_FILE).state is State.INTERRUPTED

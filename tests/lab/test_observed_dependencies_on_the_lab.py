@@ -11,7 +11,10 @@ import pytest
 
 from evenkeel.base.result import model
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.prove import estimation
 from evenkeel.chaos.prove.dependency_observation import observe_cluster
+from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import store
 from tests.lab.example import kubectl
@@ -46,13 +49,15 @@ def test_every_call_of_the_store_is_observed_and_no_other(lab: Lab, tmp_path: Pa
         lab,
         allow_disruption=True,
         policy=str(store.POLICY),
-        app=",".join(f"store/{name}" for name in CALLS),
         run_directory=str(tmp_path),
     )
     with installed_system(lab, "store"):
+        traffic = Traffic(settings, estimation.estimate(settings, Scope(namespace="store")).application)
         try:
+            traffic.start()
             observations = observe_cluster(settings)
         finally:
+            traffic.close()
             runner.clean_up(settings)
     assert {(edge.source, edge.target) for edge in observations.edges if " store/" in edge.source} == {
         (f"Deployment store/{caller}", f"Service store/{name}") for caller, names in CALLS.items() for name in names

@@ -14,6 +14,7 @@ from evenkeel.report import html, teams
 from tests.report import browser
 from tests.report.browser import Page
 from tests.report.example_matrix import with_dependencies
+from tests.report.example_plan import CUT, STUCK, planned
 
 pytestmark = pytest.mark.integration
 
@@ -229,3 +230,14 @@ def test_a_run_of_forty_faults_prints_on_few_pages(page: Page, run: Run, tmp_pat
     (tmp_path / "faults.html").write_text(html.render(run))
     page.open(tmp_path / "faults.html")
     assert 1 <= page.printed_pages() <= 14
+
+
+def test_the_filter_selects_weaknesses_and_a_row_leads_to_its_own(page: Page, tmp_path: Path) -> None:
+    (tmp_path / "plan.html").write_text(html.render(planned(*[STUCK] * 24, CUT)))
+    page.set_viewport(390, 800)
+    page.open(tmp_path / "plan.html", "#q=cart")
+    assert visible(page, "h1")[0].startswith("1 weakness matches the filter.")
+    assert visible(page, ".weakness dd") == []
+    page.click("tr:not([hidden]) small.weak a")
+    assert visible(page, ".weakness dd")[0] == CUT.evidence
+    assert not page.run(OVERFLOWS_HORIZONTALLY)

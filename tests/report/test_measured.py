@@ -182,7 +182,7 @@ def test_no_cell_is_better_than_a_measurement_of_it(
         row = replace(CART, cells=[cell])
         experiments = [experiment(target(0), fault=fault), experiment(harmed, fault=fault, **doubt)]
         of_run = with_measurements(Matrix(rows=[row]), experiments)
-        of_prove = Findings(experiments=experiments).with_measurements(Matrix(rows=[row]))
+        of_prove = Findings(_results=experiments).with_measurements(Matrix(rows=[row]))
         for result in (of_run, of_prove):
             assert matrix.format_cell(result.rows[0].cells[0]) == "½ fail 20 s", (cell, doubt)
 

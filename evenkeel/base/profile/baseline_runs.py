@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from evenkeel.base.profile.acceptance import WEAKNESS_KINDS
 from evenkeel.base.profile.baseline import Baseline, Entry, FileEntry, FindingEntry, Impact, ServiceEntry
 from evenkeel.base.result.cell_comparison import Direction
 from evenkeel.base.result.matrix import MATRIX_CONTROL, Row
@@ -74,8 +75,8 @@ def _failing_services(audit: Audit, expires: date) -> Iterator[ServiceEntry]:
 def prune(baseline: Baseline, audit: Audit) -> Baseline:
     """Return the baseline without what the audit shows to be fixed, and with what has improved in its new state.
 
-    Nothing is added, and no date changes. Entries of other environments, and of controls that checked nothing because
-    their input was unreadable, stay.
+    Nothing is added, and no date changes. Entries of other environments, of weaknesses, and of controls that checked
+    nothing because their input was unreadable, stay.
     """
     unchecked = {each.id for each in audit.run.controls if each.verdict is Verdict.UNKNOWN and not each.checked}
     counts = Counter(
@@ -87,7 +88,7 @@ def prune(baseline: Baseline, audit: Audit) -> Baseline:
     rows = {row.name: row for row in audit.rows}
 
     def pruned_finding(entry: FindingEntry) -> FindingEntry | None:
-        if entry.environment != audit.environment or entry.control in unchecked:
+        if entry.environment != audit.environment or entry.control in unchecked | WEAKNESS_KINDS:
             return entry
         return replace(entry, count=min(entry.count, counts[entry.key])) if counts[entry.key] else None
 

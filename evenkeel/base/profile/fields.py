@@ -556,11 +556,17 @@ class Profile(Section, frozen=True):
     disruption: Disruption = Disruption()
     stop: Stop = Stop()
     traffic: Traffic = Traffic()
+    journeys: tuple[str, ...] = ()
+    """Python functions or pytest tests that are called throughout a fault, as PATH::NAME with PATH relative to the
+    policy. An audit never imports or runs them."""
     objectives: tuple[Objective, ...] = ()
     inside: tuple[InClusterProbeKind, ...] = get_args(InClusterProbeKind)
     """The kinds of target that Evenkeel's pods probe inside the cluster during a fault. Empty disables the pods."""
     inside_by_fault: Mapping[str, tuple[InClusterProbeKind, ...]] = {}
-    """The kinds that are probed in addition during one fault, by its id: {F-19: [dns]}."""
+    """The kinds that are probed in addition during one fault, by its id: {F-19: [dns]}.
+
+    The id `all` is for the pods of `evenkeel prove` and `chaos.probe`, which stay for several faults.
+    """
     dependencies: Mapping[ObjectName, Mapping[ObjectName, DeclaredStrength]] = {}
     """What each Service or workload needs: {shop/web: {shop/db: hard}}. It overrides annotations and inference."""
     measured_dependencies: tuple[MeasuredDependency, ...] = ()

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from collections.abc import Iterator, Mapping
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -102,7 +103,17 @@ def _with_source(profile: Profile, policy: Path, source: Source) -> Profile:
         waivers=waivers,
         baseline=profile.baseline and str(policy.parent / baseline),
         traffic=replace(profile.traffic, locustfile=locustfile),
+        journeys=tuple(_located_journeys(profile, policy, source)),
     )
+
+
+def _located_journeys(profile: Profile, policy: Path, source: Source) -> Iterator[str]:
+    for index, journey in enumerate(profile.journeys):
+        file, _, name = journey.partition("::")
+        if not (file.endswith(".py") and re.fullmatch(r"\w+(::\w+)*(\[.*\])?", name)):
+            place = source.place(f"journeys.{index}")
+            raise ProfileError(f"{place}: expected a journey as PATH::NAME, such as journeys.py::checkout")
+        yield f"{policy.parent / file}::{name}"
 
 
 @cache

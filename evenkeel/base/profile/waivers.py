@@ -43,7 +43,7 @@ class Waiver(Section, frozen=True, kw_only=True):
     DERIVED = ("file", "line", "number")
 
     control: Text
-    """The id of one control."""
+    """The id of one control, or a kind of weakness such as `no-recovery`."""
     justification: Text
     owner: Text
     expires: date

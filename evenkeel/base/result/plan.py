@@ -11,12 +11,27 @@ from evenkeel.base.result.base_types import Timestamp, Verdict
 from evenkeel.base.result.matrix import Scenario
 
 
+class Stage(StrEnum):
+    """What happens to a dependency, as its caller sees it."""
+
+    SILENT = "silent"  # its packets are dropped, and then its connections are reset
+    SLOW = "slow"
+    GONE = "gone"  # a pod disappears without closing its connections, and its replacement has another address
+    AWAY_AT_START = "away-at-start"  # its Service has no endpoint while a pod of the caller starts
+
+
 class Subject(Struct, frozen=True, omit_defaults=True):
-    """A cell of the failure matrix, or a dependency of a service."""
+    """A cell of the failure matrix, or one stage of a dependency of a service."""
 
     service: Annotated[str, Meta(examples=["shop/cart"])]
     scenario: Annotated[Scenario | None, Meta(description="null: it is a dependency")] = None
     dependency: Annotated[str, Meta(description="what the service calls", examples=["shop/db"])] = ""
+    stage: Annotated[Stage | None, Meta(description="what happens to the dependency")] = None
+
+    @property
+    def kind(self) -> Scenario | Stage:
+        """The kind of fault that tests it."""
+        return self.scenario or self.stage or Stage.SILENT
 
     @property
     def column(self) -> str:
@@ -24,7 +39,9 @@ class Subject(Struct, frozen=True, omit_defaults=True):
         return "dependency" if self.scenario is None else self.scenario.label
 
     def __str__(self) -> str:
-        return f"{self.service} -> {self.dependency}" if self.dependency else f"{self.service} {self.column}"
+        if self.dependency:
+            return f"{self.service} -> {self.dependency} {self.kind}"
+        return f"{self.service} {self.column}"
 
 
 class Tested(Struct, kw_only=True, frozen=True):
@@ -55,21 +72,42 @@ class Untested(Struct, frozen=True):
 
 
 class WeaknessKind(StrEnum):
-    """A defect that no manifest shows."""
+    """A defect that only a running application shows. The last two name a symptom, and the others its cause."""
 
-    HIDDEN_DEPENDENCY = "hidden-dependency"
-    MISSING_TIMEOUT = "missing-timeout"
+    READY_TOO_EARLY = "ready-too-early"
+    CUT_AT_SHUTDOWN = "cut-at-shutdown"
+    STATE_LOST = "state-lost"
+    WORK_LOST = "work-lost"
     NO_RECOVERY = "no-recovery"
+    MISSING_TIMEOUT = "missing-timeout"
+    COUPLED_READINESS = "coupled-readiness"
+    COUPLED_LIVENESS = "coupled-liveness"
+    COUPLED_START = "coupled-start"
     RESTARTS = "restarts"
+    HIDDEN_DEPENDENCY = "hidden-dependency"
+    FAILED_REQUESTS = "failed-requests"
+    LIMIT_EXCEEDED = "limit-exceeded"
 
 
-class Weakness(Struct, frozen=True):
+class Weakness(Struct, frozen=True, omit_defaults=True):
     """A defect of a service that a fault has revealed."""
 
     kind: WeaknessKind
     service: Annotated[str, Meta(examples=["shop/cart"])]
-    dependency: Annotated[str, Meta(description="empty: the fault does not show which one")]
+    dependency: Annotated[str, Meta(description="empty: it concerns the service's own pods", examples=["shop/db"])]
     evidence: Annotated[str, Meta(description="what was measured")]
+    workload: Annotated[str, Meta(description="the object to change", examples=["Deployment shop/cart"])] = ""
+    fault: Annotated[str, Meta(description="what reveals it", examples=["roll out shop/cart"])] = ""
+    experiments: Annotated[list[int], Meta(description="the indexes in `experiments` of those that showed it")] = []
+    doubt: Annotated[str, Meta(description="why it is not confirmed")] = ""
+    accepted_by: Annotated[str, Meta(description="a waiver or the baseline, if one accepts it")] = ""
+    test_file: Annotated[str, Meta(description="its test, relative to run.json", examples=["tests/test_a.py"])] = ""
+    test: Annotated[str, Meta(description="the content of that file, which fails until the weakness is fixed")] = ""
+
+    @property
+    def key(self) -> tuple[WeaknessKind, str, str]:
+        """What identifies it across faults and runs."""
+        return self.kind, self.service, self.dependency
 
 
 class PlanResult(Struct, kw_only=True, frozen=True):
@@ -77,9 +115,12 @@ class PlanResult(Struct, kw_only=True, frozen=True):
 
     tested: list[Tested] = []
     untested: list[Untested] = []
-    weaknesses: list[Weakness] = []
+    weaknesses: Annotated[list[Weakness], Meta(description="those that a repetition of the fault confirmed")] = []
+    unconfirmed: Annotated[list[Weakness], Meta(description="those that were seen once")] = []
+    notes: Annotated[list[str], Meta(description="limits of the run, and estimates that were wrong")] = []
 
     @property
     def complete(self) -> bool:
-        """Whether nothing was left out that the run should have tested."""
-        return not any(each.omission in (Omission.REFUSED, Omission.NOT_MEASURED) for each in self.untested)
+        """Whether nothing was left out that the run should have tested, and no suspicion was left open."""
+        is_missing = any(each.omission in (Omission.REFUSED, Omission.NOT_MEASURED) for each in self.untested)
+        return not is_missing and not self.unconfirmed

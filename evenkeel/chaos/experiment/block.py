@@ -84,7 +84,11 @@ class Block:
         self._aborted = False  # nothing is left to do but the rollback
         self._ended_by = ""  # an exception that leaves no time to wait for the recovery
         self._stopped = False
-        self._endings = by_type(run.fault.checks, Ending)  # those that have not been taken yet
+        self._endings = [  # those that have not been taken yet
+            each
+            for each in by_type(run.fault.checks, Ending)
+            if not each.targets or run.experiment.target in each.targets
+        ]
 
     @contextmanager
     def opened(self) -> Iterator[None]:

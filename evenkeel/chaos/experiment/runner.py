@@ -79,6 +79,19 @@ def find_experiment(name: str, target: str = "") -> tuple[Experiment, Fault]:
     return msgspec.structs.replace(chosen, target=target), fault
 
 
+def experiment_of(fault: Fault) -> Experiment:
+    """Return the experiment for a fault that has no file."""
+    return Experiment(
+        name=fault.id,
+        title=fault.title.capitalize(),
+        fault=fault.id,
+        target=next(iter(fault.targets)),
+        observe_s=fault.timing.observe_s,
+        healthy_within_s=fault.timing.healthy_within_s,
+        settle_s=fault.timing.settle_s,
+    )
+
+
 def run(name: str, settings: Settings, target: str = "", audits: Audits | None = None) -> Result:
     """Run one experiment, with `audits` before and after it if they are given.
 
@@ -113,8 +126,11 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
     return dry_run(chosen, settings, fault)
 
 
-def dry_run(chosen: Experiment, settings: Settings, fault: Fault) -> Plan:
-    """Return what `chosen` would do with `fault`. Raises `ClusterError`, `ProfileError` or `InternalError`."""
+def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: bool = True) -> Plan:
+    """Return what `chosen` would do with `fault`, in a block with or without `probes` of its own.
+
+    Raises `ClusterError`, `ProfileError` or `InternalError`.
+    """
     experiment_run = preparation.open_run(chosen, settings, fault)
     experiment_run.context.cluster.dry_run = True
     refusals: list[str] = []
@@ -124,7 +140,8 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault) -> Plan:
     try:
         with reporting_crashes():
             preparation.check(experiment_run)
-            preflight.check(experiment_run, Measurement())
+            if probes:
+                preflight.check(experiment_run, Measurement())
     except preparation.NotStartedError as error:
         refusals.append(str(error))
     if not experiment_run.not_applicable and not preparation.beyond_namespace(experiment_run.context, fault):

@@ -36,6 +36,7 @@ class Ending:
     """
 
     run: Callable[[ExperimentContext, Victim], Check]
+    targets: Sequence[str] = ()  # those of the fault that have this step; empty for all
 
 
 @dataclass(frozen=True)

@@ -165,16 +165,19 @@ class History:
             self.update_pod(pod, seen, initial=namespace not in self._listed)
         self._listed.add(namespace)
 
-    def update_pod(self, pod: Pod, seen: Seen, *, initial: bool = False) -> None:
-        """Record a pod's state. `initial` is for the state from before the observation."""
-        uid = pod.metadata.uid
-        before = self._pods.get(uid)
-        services = tuple(
+    def services_of(self, pod: Pod) -> tuple[str, ...]:
+        """Return the names of the Services or workloads that select a pod."""
+        return tuple(
             name
             for name, selector in self._selectors.items()
             if name.startswith(f"{pod.namespace}/") and matches(selector, pod.labels)
         )
-        if not services:
+
+    def update_pod(self, pod: Pod, seen: Seen, *, initial: bool = False) -> None:
+        """Record a pod's state. `initial` is for the state from before the observation."""
+        uid = pod.metadata.uid
+        before = self._pods.get(uid)
+        if not (services := self.services_of(pod)):
             self.remove_pod(uid, seen)
             return
         revision = revision_of(pod.labels)

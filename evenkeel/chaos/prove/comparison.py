@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from evenkeel.base.result.matrix import Cell, Row
-from evenkeel.base.result.measurement import Agreement, Measurement, worst_measurement
+from evenkeel.base.result.measurement import Agreement, Measurement, is_node_or_zone, is_worst_case, worst_measurement
 from evenkeel.base.result.plan import Subject
-from evenkeel.chaos.checks.verdict import with_checks
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
+from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
 from evenkeel.report import matrix
 
-VERDICTS = {Agreement.CONFIRMED: PASS, Agreement.REFUTED: FAIL, Agreement.INCONCLUSIVE: UNKNOWN}
+ESTIMATE_CHECK = "estimate"
 
 
 @dataclass(frozen=True)
@@ -25,37 +24,47 @@ class CellOutcome:
     measurement: Measurement | None
 
     @property
-    def verdict(self) -> Verdict:
-        """`pass` if the measurement confirms the estimate and is within the cell's limit."""
+    def doubt(self) -> str:
+        """Why the cell may exceed its limit although this experiment did not; empty if nothing suggests that."""
+        measurement, cell = self.measurement, self.cell
+        if measurement is None:
+            return "it was not hit, or not measured throughout the fault"
+        if is_node_or_zone(measurement.target) and not is_worst_case(cell, measurement.target):
+            return f"{measurement.target} is not its worst case"
+        has_own_fault = bool(cell.chain) and cell.scenario.traits.hits_one_workload  # that on its dependency
+        is_open = measurement.agreement is Agreement.INCONCLUSIVE and not measurement.over_limit
+        return measurement.reason if is_open and cell.fails and not has_own_fault else ""
+
+    @property
+    def comparison(self) -> str:
+        """The estimate and the measurement in words."""
         if self.measurement is None:
-            return UNKNOWN
-        return FAIL if self.measurement.over_limit else VERDICTS[self.measurement.agreement]
+            return "not measured"
+        return f"estimated {matrix.format_cell(self.measurement.estimate)}, measured {self.measurement.impact}"
+
+    @property
+    def check(self) -> Check:
+        """The comparison for the report. A wrong estimate is Evenkeel's mistake, so it changes no verdict."""
+        is_confirmed = self.measurement is not None and self.measurement.agreement is Agreement.CONFIRMED
+        reason = f": {self.measurement.reason or self.measurement.agreement}" if self.measurement else ""
+        return Check(
+            name=ESTIMATE_CHECK,
+            subject=self.subject.service,
+            verdict=PASS if is_confirmed else UNKNOWN,
+            message=f"{self.subject.service}: {self.comparison}{reason}",
+            affects_verdict=False,
+        )
 
 
-def compare(rows: Iterable[Row], planned: Collection[Subject], result: Result) -> tuple[Result, list[CellOutcome]]:
-    """Return the result with a check for each outcome, and the outcomes.
-
-    They are those of the `planned` cells, and of any other that exceeded its limit or whose estimate is refuted.
-    """
+def compare(rows: Iterable[Row], planned: Collection[Subject], result: Result) -> list[CellOutcome]:
+    """Return the outcomes of the `planned` cells, and of any other that exceeded its limit or refutes its estimate."""
     outcomes = [
         CellOutcome(Subject(row.name, cell.scenario), cell, result, worst_measurement(row, cell, [result]))
         for row in rows
         for cell in row.cells
     ]
-    relevant = [each for each in outcomes if each.subject in planned or each.verdict is FAIL]
-    checked = result if result.injected is None else with_checks(result, [_check(each) for each in relevant])
-    return checked, [replace(each, result=checked) for each in relevant]
-
-
-def _check(outcome: CellOutcome) -> Check:
-    service = outcome.subject.service
-    measurement = outcome.measurement
-    if measurement is None:
-        message = f"{service} was not hit, or not measured throughout the fault"
-        return Check(name="estimate", subject=service, verdict=UNKNOWN, message=message)
-    estimate = matrix.format_cell(measurement.estimate)
-    conclusion = measurement.reason or measurement.agreement
-    message = f"{service}: estimated {estimate}, measured {measurement.impact}: {conclusion}"
-    if measurement.over_limit:
-        message += f"; the limit is {outcome.cell.allowed_s:g} s"
-    return Check(name="estimate", subject=service, verdict=outcome.verdict, message=message)
+    return [
+        each
+        for each in outcomes
+        if each.subject in planned or (each.measurement and (each.measurement.over_limit or each.measurement.refuted))
+    ]

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import measurements
 from evenkeel.base.result.dependencies import Edge, Observations
-from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery
+from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove.model import Application
@@ -73,6 +73,5 @@ def estimate(
         written=build_graph(as_written, replace(profile, measured_dependencies=())).edges,
         known=[*build_model(snapshot, profile).dependencies.edges, *recorded.values()],
         measured=[recorded[entry] for entry in current],
-        unrecovered=[recorded[entry] for entry in current if entry.recovers is Recovery.NO],
     )
     return Estimates(snapshot, matrix, dataclasses.replace(application, calls=calls), loads)

@@ -1,48 +1,312 @@
-"""Runs one planned fault, adds its result to the findings, and restarts the clients that it has left broken."""
+"""Runs one planned fault: baseline, blocks, a watch for late damage, and the restart of what stays broken."""
 
 from __future__ import annotations
 
-from evenkeel.base.result.plan import WeaknessKind
-from evenkeel.chaos.checks.verdict import with_checks
+import time
+from collections.abc import Callable, Collection, Sequence
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass, field, replace
+from functools import partial
+from math import inf
+
+from msgspec import structs
+
+from evenkeel.base import progress
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.model import EPISODE_GAP_S
+from evenkeel.base.result.plan import Stage
+from evenkeel.base.result.verdict import merge
+from evenkeel.base.timing.waiting import attempts, run_concurrently
+from evenkeel.chaos.checks import starvation
+from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import run
-from evenkeel.chaos.prove import durations, experiments, health, peak_load, weaknesses
-from evenkeel.chaos.prove.findings import Findings
+from evenkeel.chaos.experiment.block import Block
+from evenkeel.chaos.experiment.conclusion import collection
+from evenkeel.chaos.experiment.steps import preparation, stop_conditions
+from evenkeel.chaos.faults.network import edge_filters
+from evenkeel.chaos.history import pod_lives
+from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.prove import control_group, durations, experiments, health
+from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S, WATCH_S
+from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.model import Application, PlannedFault
-from evenkeel.chaos.prove.replanning import Replanner
-from evenkeel.chaos.result import Result
+from evenkeel.chaos.prove.traffic import Traffic
+from evenkeel.chaos.prove.trial import STEADY_S, Trial
+from evenkeel.chaos.result import PASS, Result, Target, parse_timestamp
+from evenkeel.kube.clusters.cluster import ClusterError
+
+BASELINE_TIMEOUT_S = 20.0
+LONG_BASELINE_S = 20.0
+WARM_UP_S = 60.0  # for which a service with new pods may keep failing, before that counts as lasting
+CURE_TIMEOUT_S = 20.0
+DNS_CACHE_S = 3.0
+POLL_S = 0.2
 
 
-def run_fault(
-    application: Application, fault: PlannedFault, offered: peak_load.Offer, replanner: Replanner, findings: Findings
-) -> Result:
-    """Run `fault` and return its result. Errors of the experiment are in the result's verdict and reason."""
-    prepared = experiments.prepare(application, fault, offered.settings, replanner.remaining_s)
-    result = run.run(*prepared, may_repeat=replanner.remaining_s > 2 * fault.seconds)
-    result = with_checks(result, list(peak_load.checks(offered, result)))
-    if fault.scenario is None:
-        replanner.separate(findings.add_calls(application, fault, result))
-    else:
-        findings.add_cells(application, fault, result)
-    return findings.experiments[-1]
+@dataclass
+class Executor:
+    """Runs faults under `traffic`. Errors of a fault are in its result's verdict and reason."""
+
+    settings: Settings
+    traffic: Traffic
+    broken: set[str] = field(default_factory=set)  # the services that nothing could cure, so that nobody waits for them
+    problems: list[str] = field(default_factory=list)
+
+    def run(
+        self,
+        application: Application,
+        fault: PlannedFault,
+        settings: Settings,
+        *,
+        remaining_s: float = inf,
+        long_baseline: bool = False,
+        watch_s: float = 0.0,
+        was_interrupted: Callable[[], bool] = lambda: False,
+    ) -> tuple[Result, Trial | None]:
+        """Return the fault's result, and its trial unless it did not run to its end.
+
+        Raises:
+            ClusterError: The cluster can't be read, or the clients can't be started.
+        """
+        traffic, rest = self.traffic, self.traffic.context.rest
+        with ExitStack() as stack:
+            traffic.keep_sending(application.nodes_of(fault))
+            if fault.scenario is None:
+                stack.enter_context(traffic.with_locust())
+            steady = self._baseline(application, long=long_baseline)
+            namespace = next(iter(application.services)).partition("/")[0]
+            kills = pod_lives.liveness_kills(rest, namespace)
+            cpu_usage = [traffic.context.cluster.cpu_usage()]
+            result, times, unused = self._inject(application, fault, settings, remaining_s)
+            if times is None or was_interrupted():
+                return result, None
+            contention = starvation.contention([*cpu_usage, traffic.context.cluster.cpu_usage()])
+            healthy = min(times.healthy, time.monotonic())
+            self._watch(application, fault, healthy, max(WATCH_S, watch_s))
+            requests = traffic.requests()
+            trial = Trial(
+                fault=fault,
+                injected=times.injected,
+                in_place=times.injection_finished,
+                lifted=times.rollback_started,
+                healthy=healthy,
+                ended=time.monotonic(),
+                requests=[each for each in requests if each.name in steady],
+                unsteady={each.service for each in requests if each.name not in steady},
+                pods=traffic.pods(),
+                noise=traffic.noise,
+                failing=traffic.failing() - self.broken,
+                liveness_kills=pod_lives.liveness_kills(rest, namespace) - kills,
+                unused=unused,
+                cpu_wait=contention.cpu_wait_fraction if contention else 0.0,
+            )
+        if not experiments.needs_own_probes(fault, settings):
+            result = structs.replace(result, targets=_targets(application, trial))
+        if control_group.overload(trial, application):  # what is only slow needs time, and a restart adds load
+            traffic.wait_until_steady(trial.failing, WARM_UP_S)
+        else:
+            for each in control_group.members(trial, application):
+                if not each.is_failing and len(trial.failures(each)) < control_group.MIN_BYSTANDER_FAILURES:
+                    traffic.add_undisturbed(each, trial.injected, trial.ended)
+        restarted = self._repair(application, trial)
+        return result, replace(trial, restarted=restarted, work=traffic.settle(healthy))
+
+    def _baseline(self, application: Application, *, long: bool) -> set[str]:
+        """Wait for an undisturbed application, and return the names of the clients whose calls succeed."""
+        traffic = self.traffic
+        traffic.wait_until_steady({"", *application.services} - self.broken, BASELINE_TIMEOUT_S)
+        requests = traffic.requests()
+        self.broken = {each.service for each in requests if each.is_failing} | (self.broken & traffic.unready())
+        names = {each.name for each in requests if each.is_steady}
+        if long:
+            progress.report(f"measuring the undisturbed application for {LONG_BASELINE_S:.0f} s")
+            start = time.monotonic()
+            time.sleep(LONG_BASELINE_S)
+            for each in traffic.requests():
+                traffic.add_undisturbed(each, start, inf)
+        traffic.forget(time.monotonic() - 2 * STEADY_S)
+        return names
+
+    def _inject(
+        self, application: Application, fault: PlannedFault, settings: Settings, remaining_s: float
+    ) -> tuple[Result, FaultTimes | None, list[str]]:
+        """Return the result, the times unless the fault ended early, and the targets whose calls were never made."""
+        prepared = experiments.prepare(application, fault, settings, remaining_s)
+        if experiments.needs_own_probes(fault, settings):
+            result = run.run(*prepared[0], may_repeat=False)
+            return result, _times_of(result), []
+        blocks = [self._block(each, is_inner=index > 0) for index, each in enumerate(prepared)]
+        unused: list[str] = []
+        with ExitStack() as stack:
+            if fault.kind is Stage.SLOW:
+                stack.enter_context(self.traffic.doubled([subject.service for subject in fault.subjects]))
+            for block in blocks:
+                stack.enter_context(block.opened())
+                block.prepare()
+                if fault.kind is Stage.AWAY_AT_START and block is blocks[-1]:
+                    _hold(block, time.monotonic() + DNS_CACHE_S)
+                block.start()
+            if fault.kind in (Stage.SILENT, Stage.SLOW):
+                _hold(block, block.run.times.injection_finished + fault.recovery_s)
+                unused = _unused(block, fault)
+            else:
+                block.wait_for_recovery()
+                self._pause_before_rollback(fault)
+        result = _merged([collection.of_block(block.run).result() for block in blocks])
+        runs = [block.run for block in blocks]
+        if any(each.times.injected == inf or each.cut_short for each in runs):
+            return result, None, []
+        times = structs.replace(runs[0].times, rollback_started=min(each.times.rollback_started for each in runs))
+        return result, times, unused
+
+    def _pause_before_rollback(self, fault: PlannedFault) -> None:
+        """Keep the outages of a rollout and of its rollback apart, or they would count as one long outage."""
+        recent = [
+            each.history.between(time.monotonic() - EPISODE_GAP_S, inf)
+            for each in self.traffic.requests()
+            if each.service in fault.targets
+        ]
+        if fault.kind is Scenario.ROLLOUT and any(call.error for calls in recent for call in calls):
+            self.traffic.wait_until_steady(fault.targets, RESPOND_WITHIN_S)
+            time.sleep(max(0.0, EPISODE_GAP_S + 1 - STEADY_S))
+
+    def _block(self, prepared: Prepared, *, is_inner: bool) -> Block:
+        experiment, settings, fault = prepared
+        if is_inner:  # the outermost block waits for all, once nothing is in place any more
+            experiment = structs.replace(experiment, healthy_within_s=0, settle_s=inf)
+        block_run = preparation.open_run(experiment, settings, fault)
+        on_outage = stop_conditions.on_outage(block_run, partial(self._outage_over, block_run.times))
+        return Block(block_run, [stop_conditions.on_watchdog(block_run), *on_outage])
+
+    def _outage_over(self, times: FaultTimes, limit_s: float) -> str:
+        for each in self.traffic.requests():
+            if (outage_s := outages.failing_s(each.history.between(times.injected, inf))) > limit_s:
+                return f"{each.name} has been out for {outage_s:.1f} s"
+        return ""
+
+    def _watch(self, application: Application, fault: PlannedFault, healthy: float, watch_s: float) -> None:
+        """Keep watching after the cluster is healthy, and then until the requests succeed or are given up."""
+        progress.report("watching for late damage")
+        time.sleep(max(0.0, healthy + watch_s - time.monotonic()))
+        known = {
+            each for caller in durations.broken_callers(application, fault) for each in application.callers_of(caller)
+        }
+        awaited = application.affected(fault) - self.broken - known
+        awaited |= set() if known or "" in self.broken else {""}
+        self.traffic.wait_until_steady(awaited, healthy + RESPOND_WITHIN_S - time.monotonic(), since=healthy)
+        if replaced := awaited & _replaced(application, fault):
+            self.traffic.wait_until_steady(replaced, healthy + WARM_UP_S - time.monotonic(), since=healthy)
+
+    def _repair(self, application: Application, trial: Trial) -> dict[str, bool]:
+        affected = application.affected(trial.fault)
+        callers = {call.caller for call in application.calls}  # a restart can cure only a client
+        suspects = (affected & callers & {*trial.failing} & self.traffic.failing()) - _replaced(
+            application, trial.fault
+        )
+        helped = self.restart(application, suspects, durations.broken_callers(application, trial.fault))
+        self.broken |= self.traffic.failing() & affected  # any other is late damage
+        return helped
+
+    def restart(
+        self, application: Application, failing: Collection[str], known: Collection[str] = ()
+    ) -> dict[str, bool]:
+        """Restart the failing services, those that they call first, so that they don't spoil the next fault.
+
+        Return whether it has helped, for each one that needed it. The `known` ones are restarted in any case.
+        """
+        traffic = self.traffic
+        helped: dict[str, bool] = {}
+        left, tried = {*failing, *known}, set[str]()
+        while roots := [each for each in sorted(left - tried) if application.is_root(each, left)]:
+            tried.update(roots)
+            progress.report(f"restarting what does not recover by itself: {', '.join(roots)}")
+            restarted = run_concurrently(partial(self._restart, application), roots)
+            done = [name for name in roots if restarted[name]]
+            traffic.wait_until_steady(left, CURE_TIMEOUT_S if done else 0, since=time.monotonic())
+            left &= traffic.failing()
+            helped |= {name: name not in left for name in done}
+        self.broken |= left
+        return helped
+
+    def _restart(self, application: Application, name: str) -> bool:
+        try:
+            health.restart(self.settings, application.services[name].app)
+        except ClusterError as error:
+            self.problems.append(str(error))
+            return False
+        return True
 
 
-def restart_broken_clients(
-    application: Application, fault: PlannedFault, result: Result, settings: Settings, findings: Findings
-) -> None:
-    """Restart the services that fail only because they do not recover, so that they don't spoil the next fault.
+def _replaced(application: Application, fault: PlannedFault) -> set[str]:
+    """Return the services that the fault itself has restarted, so that another restart would show nothing."""
+    return set(fault.targets) if fault.kind in (Scenario.POD, Scenario.ROLLOUT, Stage.GONE) else set()
 
-    Raises:
-        ClusterError: One could not be restarted.
-    """
-    failing = weaknesses.still_failing(application, result)
-    if not failing or health.problems(experiments.with_probed_services(settings, application, []), 0, failing):
-        return
-    if fault.scenario is None:
-        unrecovered = [each for each in findings.weaknesses if each.kind is WeaknessKind.NO_RECOVERY]
-    else:
-        hit = durations.services_hit(application, fault)
-        unrecovered = list(weaknesses.after_pod_loss(application, failing, hit, f"the fault {result.name}"))
-        findings.add_weaknesses(unrecovered)
-    for service in sorted(failing & {weakness.service for weakness in unrecovered}):
-        health.restart(settings, service)
+
+def _hold(block: Block, until: float) -> None:
+    for _ in attempts(until - time.monotonic(), POLL_S):
+        block.run.monitor.check()
+
+
+def _unused(block: Block, fault: PlannedFault) -> list[str]:
+    victim = block.run.victim
+    with suppress(ClusterError):
+        states = edge_filters.read_states(block.run.context, victim)
+        return [
+            target
+            for number, (target, edge) in enumerate(zip(fault.targets, victim.edges, strict=True))
+            if not edge_filters.hit_packets(states, number)
+            if not any(each.peer in edge.destinations for pod in states.values() for each in pod.connections)
+        ]
+    return []
+
+
+def _merged(results: Sequence[Result]) -> Result:
+    """Return the result of nested blocks: that of the outermost, with what the others hit and why they did not pass."""
+    started = [each for each in results if each.injected or each.verdict != PASS]
+    reasons = dict.fromkeys(each.reason for each in started if each.verdict != PASS)
+    return structs.replace(
+        results[0],
+        target="; ".join(each.target for each in results),
+        verdict=merge(each.verdict for each in started),
+        reason="; ".join(reasons) or results[0].reason,
+        stop_reason=next(filter(None, (each.stop_reason for each in results)), ""),
+        blast_radius=list(dict.fromkeys(service for each in results for service in each.blast_radius)),
+    )
+
+
+def _times_of(result: Result) -> FaultTimes | None:
+    if not (result.injected and result.proven and result.healed) or result.stop_reason:
+        return None
+    offset = time.monotonic() - time.time()
+    injected, proven, healed, healthy = (
+        inf if text is None else parse_timestamp(text) + offset
+        for text in (result.injected, result.proven, result.healed, result.healthy)
+    )
+    return FaultTimes(injected=injected, injection_finished=proven, rollback_started=healed, healthy=healthy)
+
+
+def _targets(application: Application, trial: Trial) -> list[Target]:
+    """Return the entries of run.json for the requests that the fault may have affected."""
+    period = outages.Period(start=trial.injected, end=trial.ended, format_timestamp=Clock().format_timestamp)
+    targets = []
+    for each in trial.requests:
+        is_shown = each.is_stateless or each.is_users or trial.failures(each)
+        if not is_shown or not (each.is_users or each.service in application.affected(trial.fault)):
+            continue
+        limit_s = application.limit_s(each.service, trial.fault.kind)
+        calls = [
+            call
+            for call in each.history.between(trial.injected - 2 * STEADY_S, inf)
+            if call.end >= trial.injected or call.ok
+        ]
+        until = min(each.history.end, *each.history.in_flight, inf)
+        target = outages.measure(
+            each.name, calls, period, until, limit_s=inf if limit_s is None else limit_s, timeout_s=inf
+        )
+        target = structs.replace(target, budget_s=limit_s)
+        if each.target is not None:
+            fields = {field: getattr(each.target, field) for field in ("application", "probe", "functional")}
+            target = structs.replace(target, kind="app", service=each.service, **fields)
+        targets.append(target)
+    return targets

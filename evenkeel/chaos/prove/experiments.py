@@ -1,4 +1,4 @@
-"""Turns a planned fault into an experiment, and finds out whether that would be refused."""
+"""Turns a planned fault into blocks, and finds out whether they would be refused."""
 
 from __future__ import annotations
 
@@ -9,81 +9,126 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.chaos.context.aim import Aim, NamedNode, NamedWorkloads, NamedZone
-from evenkeel.chaos.context.application import SERVICE
-from evenkeel.chaos.context.application import Application as NamedApplication
+from evenkeel.base.result.plan import Stage
+from evenkeel.chaos.clients.traffic import locustfile
+from evenkeel.chaos.context.aim import NamedNode, NamedWorkloads, NamedZone
 from evenkeel.chaos.context.edges import edge_to
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.faults.changes.patch import NamedObject, Patch
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.network.dependency_block import RESET_TARGET
+from evenkeel.chaos.faults.network.pod_cut_off import DELETED_TARGET
+from evenkeel.chaos.faults.pod_deletion import GRACEFUL_DELETE_TARGET
 from evenkeel.chaos.prove import durations
 from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S
-from evenkeel.chaos.prove.model import Application, PlannedFault
+from evenkeel.chaos.prove.model import Application, Kind, PlannedFault
+from evenkeel.kube.rest import Rest
 
-CALL_EXPERIMENT = "dependency-block"
 MAX_PROBED_SERVICES = 30  # each has up to two routes, and a probe pod has at most 64 targets
 OBSERVATION_FACTOR = 2.0  # over the estimate, so that a recovery which refutes it is still seen
 PREFLIGHT_TIMEOUT_S = 5.0  # the caller has waited for a healthy cluster
-_EXPERIMENTS: Mapping[Scenario, str] = {
-    Scenario.POD: "pod-kill",
-    Scenario.ROLLOUT: "rolling-update",
-    Scenario.NODE: "node-power-cut",
-    Scenario.ZONE: "zone-outage",
-    Scenario.CONTROL_PLANE: "master-power-cut",
-    Scenario.DRAIN: "node-drain",
+CALLER_HEALTHY_WITHIN_S = 60.0  # for a container that has restarted twice
+NO_ENDPOINTS = {"spec": {"selector": {"evenkeel.dev/away": "true"}}}
+"""A patch that leaves a Service without endpoints. Unlike scaling to zero, it can't lose the pods' data."""
+FAULTS: Mapping[Kind, tuple[str, str]] = {
+    Scenario.POD: ("pod-kill", ""),
+    Scenario.ROLLOUT: ("rolling-update", ""),
+    Scenario.NODE: ("node-power-cut", ""),
+    Scenario.ZONE: ("zone-outage", ""),
+    Scenario.CONTROL_PLANE: ("master-power-cut", ""),
+    Scenario.DRAIN: ("node-drain", ""),
+    Stage.SILENT: ("dependency-block", RESET_TARGET),
+    Stage.SLOW: ("dependency-delay", ""),
+    Stage.GONE: ("pod-cut-off", DELETED_TARGET),
+    Stage.AWAY_AT_START: ("pod-kill", GRACEFUL_DELETE_TARGET),
 }
+"""The name and the target of the fault of each kind. That of the last is within a patch of the Service."""
 
 
 class Prepared(NamedTuple):
-    """The arguments with which an experiment is run."""
+    """The arguments with which a block is run."""
 
     experiment: Experiment
     settings: Settings
     fault: Fault
 
 
-def prepare(application: Application, planned: PlannedFault, settings: Settings, remaining_s: float = inf) -> Prepared:
-    """Return the experiment for `planned`. It is rolled back in time to end within `remaining_s` seconds."""
-    hit = durations.services_hit(application, planned)
-    settings = with_probed_services(settings, application, [*hit, *(each.service for each in planned.subjects)])
+def needs_own_probes(planned: PlannedFault, settings: Settings) -> bool:
+    """Return whether the fault is an experiment that also measures the cluster, or judges the user's objectives."""
     if planned.scenario is None:
-        experiment, fault = runner.find_experiment(CALL_EXPERIMENT)
-        edges = [edge_to(_service(each.service), application.call(each).reference) for each in planned.subjects]
-        return Prepared(experiment, replace(settings, edges=edges), fault)
-    experiment, fault = runner.find_experiment(_EXPERIMENTS[planned.scenario])
+        return False
     profile = settings.load_profile()
-    limit_s = max(profile.budget(fault.id, step) for step in ("app", "replacement-ready"))
-    wanted_s = max(OBSERVATION_FACTOR * planned.recovery_s, limit_s + durations.MIN_OBSERVATION_S)
-    available_s = remaining_s - (planned.seconds - planned.recovery_s)
+    extras = (settings.app_url, settings.app_expect, settings.data_url, profile.objectives, settings.grafana_url)
+    return planned.hits_nodes or any(extras) or locustfile.configured(settings, profile) is not None
+
+
+def prepare(
+    application: Application, planned: PlannedFault, settings: Settings, remaining_s: float = inf
+) -> list[Prepared]:
+    """Return the blocks for `planned`, the outermost first. They are rolled back in time to end in `remaining_s`."""
+    experiment, fault = runner.find_experiment(*FAULTS[planned.kind])
+    apps = {name: service.app for name, service in application.services.items() if not service.unsupported_reason}
+    if planned.kind in (Stage.SILENT, Stage.SLOW):
+        edges = [edge_to(apps[each.service], application.call(each).reference) for each in planned.subjects]
+        experiment = replace(experiment, healthy_within_s=CALLER_HEALTHY_WITHIN_S)
+        return [Prepared(experiment, replace(settings, app=(), edges=edges), fault)]
+    if planned.kind is Stage.GONE:
+        return [Prepared(experiment, replace(settings, app=(apps[name],)), fault) for name in planned.targets]
+    if planned.kind is Stage.AWAY_AT_START:
+        callers = tuple(apps[each.service] for each in planned.subjects)
+        restart = replace(experiment, observe_s=(0, planned.recovery_s))
+        patches = [_without_endpoints(application, name, settings) for name in application.called_services(planned)]
+        return [*patches, Prepared(restart, replace(settings, app=callers, on=NamedWorkloads(callers)), fault)]
+    hit = [name for target in planned.targets for name in application.origins(planned, target)]
+    if needs_own_probes(planned, settings):
+        names = dict.fromkeys([*hit, *(each.service for each in planned.subjects), *apps])
+        probed = [apps[name] for name in names if apps[name].service or name in planned.targets]
+        settings = replace(settings, app=tuple(probed[:MAX_PROBED_SERVICES]))
+    else:
+        settings = replace(settings, app=tuple(apps[name] for name in hit))
+        experiment = replace(experiment, observe_s=(0, experiment.observe_s[1]))
+    if not planned.hits_nodes:
+        settings = replace(settings, on=NamedWorkloads(tuple(apps[name] for name in hit)))
+    elif planned.kind is Scenario.ZONE:
+        settings = replace(settings, on=NamedZone(planned.targets[0]))
+    elif planned.targets[0]:  # without a name, it is the node of etcd's leader
+        settings = replace(settings, on=NamedNode(planned.targets[0]))
+    return [Prepared(_timed(experiment, planned, settings, remaining_s), settings, fault)]
+
+
+def _without_endpoints(application: Application, service: str, settings: Settings) -> Prepared:
+    cluster = settings.open_cluster()
+    fault = Patch(
+        NamedObject.find(Rest.for_cluster(cluster), f"service/{service}", ""), NO_ENDPOINTS, cluster.confined_to
+    )
+    [app] = [each.app for each in application.services.values() if service in each.aliases]
+    return Prepared(runner.experiment_of(fault), replace(settings, app=(app,)), fault)
+
+
+def _timed(experiment: Experiment, planned: PlannedFault, settings: Settings, remaining_s: float) -> Experiment:
+    profile = settings.load_profile()
+    limit_s = max(profile.budget(experiment.fault, step) for step in ("app", "replacement-ready"))
     shortest_s, longest_s = experiment.observe_s
-    observe_s = (shortest_s, max(shortest_s, min(longest_s, max(wanted_s, RESPOND_WITHIN_S), available_s)))
+    wanted_s = max(OBSERVATION_FACTOR * planned.recovery_s, limit_s + durations.MIN_OBSERVATION_S, RESPOND_WITHIN_S)
+    available_s = remaining_s - (planned.seconds - planned.recovery_s)
+    observe_s = max(shortest_s, min(longest_s, wanted_s if planned.hits_nodes else inf, available_s))
     outage_s = min(longest_s, max(OBSERVATION_FACTOR * planned.outage_s, limit_s + durations.MIN_OBSERVATION_S))
-    experiment = replace(experiment, observe_s=observe_s, respond_within_s=RESPOND_WITHIN_S, watch_outage_s=outage_s)
-    return Prepared(experiment, replace(settings, on=_aim(planned.scenario, planned.targets)), fault)
-
-
-def with_probed_services(settings: Settings, application: Application, first: list[str]) -> Settings:
-    """Return `settings` with the services that can be probed as its applications, beginning with those in `first`."""
-    names = dict.fromkeys([*first, *application.services])
-    probed = [name for name in names if not application.services[name].unsupported_reason]
-    return replace(settings, app=tuple(map(_service, probed[:MAX_PROBED_SERVICES])))
-
-
-def _service(name: str) -> NamedApplication:
-    namespace, _, service = name.rpartition("/")
-    return NamedApplication(SERVICE, namespace, service)
-
-
-def _aim(scenario: Scenario, targets: tuple[str, ...]) -> Aim | None:
-    if scenario.traits.hits_one_workload:
-        return NamedWorkloads(tuple(map(_service, targets)))
-    if scenario is Scenario.ZONE:
-        return NamedZone(targets[0])
-    return NamedNode(targets[0]) if targets[0] else None  # without a name, the node of etcd's leader
+    return replace(
+        experiment, observe_s=(shortest_s, observe_s), respond_within_s=RESPOND_WITHIN_S, watch_outage_s=outage_s
+    )
 
 
 def dry_run(application: Application, planned: PlannedFault, settings: Settings) -> runner.Plan:
     """Return what the fault would hit, and why it would be refused. Raises `ClusterError` or `ProfileError`."""
-    experiment, settings, fault = prepare(application, planned, settings)
-    return runner.dry_run(replace(experiment, preflight_timeout_s=PREFLIGHT_TIMEOUT_S), settings, fault)
+    probes = needs_own_probes(planned, settings)
+    plans = [
+        runner.dry_run(replace(experiment, preflight_timeout_s=PREFLIGHT_TIMEOUT_S), own, fault, probes=probes)
+        for experiment, own, fault in prepare(application, planned, settings)
+    ]
+    return replace(
+        plans[0],
+        refusals=[refusal for plan in plans for refusal in plan.refusals],
+        blast_radius=list(dict.fromkeys(service for plan in plans for service in plan.blast_radius)),
+    )

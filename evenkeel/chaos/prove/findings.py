@@ -1,54 +1,107 @@
-"""Collects what the faults of a run have shown."""
+"""Collects what the faults of a run have shown. A weakness counts only once its fault, alone, has shown it again."""
 
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Collection, Iterable
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
 from evenkeel.base.result import model
-from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery, Response
+from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.matrix import Cell, Matrix, Row
-from evenkeel.base.result.measurement import (
-    at_least_as_measured,
-    is_node_or_zone,
-    is_worst_case,
-    measured_cell,
-    worst_measurement,
-)
-from evenkeel.base.result.plan import Omission, Subject, Tested, Untested, Weakness
+from evenkeel.base.result.measurement import at_least_as_measured, measured_cell, worst_measurement
+from evenkeel.base.result.plan import Omission, PlanResult, Stage, Subject, Tested, Untested, Weakness, WeaknessKind
 from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.verdict import with_checks
-from evenkeel.chaos.clients.traffic import outages
-from evenkeel.chaos.prove import comparison, weaknesses
+from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, strengths
 from evenkeel.chaos.prove.comparison import CellOutcome
-from evenkeel.chaos.prove.model import Application, PlannedFault
-from evenkeel.chaos.result import FAIL, PASS, Check, Result, Verdict
+from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
+from evenkeel.chaos.prove.trial import Sighting, Trial
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
+
+MAX_ATTEMPTS = 3  # faults that have a subject's target as their only one
+NOT_REPEATED = "it did not repeat"
+UNCLEAR = "an overloaded or shared fault showed failures, and there was no time to repeat it"
+_UNHEALTHY = {WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS}  # their back-off outlasts the fault
+_SAME_SYMPTOM = {WeaknessKind.READY_TOO_EARLY, WeaknessKind.CUT_AT_SHUTDOWN}
 
 
 @dataclass
 class Findings:
-    """The results of a run so far. A subject that is in `tested` or `unmeasured` is not planned again."""
+    """The results of a run so far. `complete` adds its test, and who accepts it, to a weakness that is confirmed."""
 
-    experiments: list[Result] = field(default_factory=list)
+    complete: Callable[[Application, Sighting], Weakness] = lambda _, sighting: sighting.weakness
     cells: list[CellOutcome] = field(default_factory=list)
     calls: dict[Subject, DependencyOutcome] = field(default_factory=dict)
     tested: dict[Subject, Tested] = field(default_factory=dict)
     unmeasured: dict[Subject, Untested] = field(default_factory=dict)
     weaknesses: list[Weakness] = field(default_factory=list)
+    suspected: dict[Subject, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
+    alone: set[Subject] = field(default_factory=set)  # these must not share a fault any more
+    overloads: int = 0
+    _unconfirmed: list[Weakness] = field(default_factory=list)
+    _results: list[Result] = field(default_factory=list)
+    _served: dict[tuple[str, str], str] = field(default_factory=dict)
+    _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
+    _attempts: Counter[Subject] = field(default_factory=Counter)
     _measured_cells: dict[Subject, Cell] = field(default_factory=dict)
 
     @property
-    def verdicts(self) -> list[Verdict]:
-        """The verdicts of all experiments and of all tested subjects."""
-        return [*(result.verdict for result in self.experiments), *(each.verdict for each in self.tested.values())]
+    def experiments(self) -> list[Result]:
+        """The result of each fault, with a check for each weakness that it has shown."""
+        judged = [(each, _verdict_of(each)) for each in self.weaknesses]
+        judged += [(each, UNKNOWN) for each in self.unconfirmed()]
+        return [
+            with_checks(result, [_check(each, verdict) for each, verdict in judged if index in each.experiments])
+            for index, result in enumerate(self._results)
+        ]
+
+    def unconfirmed(self, untested: Iterable[Untested] = ()) -> list[Weakness]:
+        """Return what was seen only once. `untested` says why a fault was not repeated."""
+        reasons = {each.subject: each.reason for each in untested}
+        waiting = [
+            replace(each.weakness, doubt=f"it was not repeated: {reasons.get(subject, 'the run ended')}")
+            for subject, sightings in self.suspected.items()
+            for each in sightings
+        ]
+        return [each for each in (*self._unconfirmed, *waiting) if self._known(each) is None]
+
+    def plan_result(self, untested: list[Untested], notes: Sequence[str] = ()) -> PlanResult:
+        """Return the outcome for the report."""
+        untested = [
+            Untested(each.subject, Omission.NOT_MEASURED, UNCLEAR)
+            if each.omission is Omission.NO_TIME and each.subject in self._unclear
+            else each
+            for each in untested
+        ]
+        return PlanResult(
+            tested=list(self.tested.values()),
+            untested=untested,
+            weaknesses=list(self.weaknesses),
+            unconfirmed=self.unconfirmed(untested),
+            notes=list(notes),
+        )
 
     def pending(self, subjects: Iterable[Subject]) -> list[Subject]:
-        """Return those of `subjects` that no fault has been run for."""
-        return [subject for subject in subjects if subject not in self.tested and subject not in self.unmeasured]
+        """Return the subjects whose fault is to be repeated, and those of `subjects` that have not had one."""
+        new = (each for each in subjects if each not in self.tested and each not in self.unmeasured)
+        return list(dict.fromkeys([*self.suspected, *new]))
+
+    def with_lessons(self, application: Application) -> Application:
+        """Return the application with what this run has shown about its calls."""
+        breaking = {
+            (each.service, each.dependency) for each in self.weaknesses if each.kind is WeaknessKind.NO_RECOVERY
+        }
+        calls = [
+            dataclasses.replace(call, serves=self._served.get(call.ends, ""), breaks_caller=call.ends in breaking)
+            for call in application.calls
+        ]
+        return dataclasses.replace(application, calls=calls)
 
     def with_measurements(self, estimates: Matrix) -> Matrix:
         """Return the matrix in which each tested cell is as it was at its worst fault, and none is better."""
@@ -57,89 +110,179 @@ class Findings:
 
     def _final_cell(self, row: Row, estimate: Cell) -> Cell:
         cell = self._measured_cells.get(Subject(row.name, estimate.scenario), estimate)
-        return at_least_as_measured(row, cell, self.experiments)
+        return at_least_as_measured(row, cell, self._results)
 
-    def add_cells(self, application: Application, fault: PlannedFault, result: Result) -> None:
-        """Add the result of a fault of the failure matrix. `application` is from right before it."""
+    def add(self, application: Application, fault: PlannedFault, result: Result, trial: Trial | None) -> None:
+        """Add a fault's result, and its trial if it ran to its end. `application` is from right before it."""
+        self._attempts.update(fault.subjects if len(fault.targets) == 1 else ())
+        if trial is None:
+            self._results.append(result)
+            for subject in fault.subjects:
+                self._give_up(subject, bare_reason(result))
+            return
         rows = [service.row for service in application.services.values()]
-        result, outcomes = comparison.compare(rows, fault.subjects, result)
-        self.experiments.append(result)
-        for outcome in outcomes:
-            self.cells.append(outcome)
-            if outcome.subject not in fault.subjects and outcome.subject not in self.tested:
-                continue  # a bystander that failed still gets its own fault
-            if any(each.verdict is FAIL for each in self.cells if each.subject == outcome.subject):
-                self._add_tested(application, outcome.subject, FAIL)
-            elif _hit_worst_case(outcome):
-                self._add_tested(application, outcome.subject, outcome.verdict)
+        outcomes = comparison.compare(rows, fault.subjects, result) if fault.scenario else []
+        sightings = [*causes.diagnose(trial, application), *control_group.bystanders(trial, application)]
+        sightings += limits.exceeded(application, trial, outcomes, sightings)
+        is_news = result.verdict is FAIL or any(self._known(each.weakness) is None for each in sightings)
+        if is_news and (overload := control_group.overload(trial, application)):
+            self._discard(fault, result, f"the cluster was overloaded: {overload}")
+            return
+        result = _without_explained(result, trial, sightings)
+        self._results.append(replace(result, checks=[*result.checks, *(each.check for each in outcomes)]))
+        self._add_cells(rows, outcomes)
+        for subject in dict.fromkeys([*fault.subjects, *(each.subject for each in sightings)]):
+            seen = [each for each in sightings if each.subject == subject]
+            if subject in fault.subjects:
+                doubts = [each.doubt for each in outcomes if each.subject == subject]
+                self._conclude(application, trial, subject, seen, doubts)
             else:
-                self._add_unmeasured(outcome.subject, bare_reason(result))
-        for row in rows:
-            for cell in row.cells:
-                worst = worst_measurement(row, cell, self.experiments)
-                if worst is not None and worst.experiment_number == len(self.experiments):
-                    measured = measured_cell(row, cell, self.experiments, current=True)
-                    self._measured_cells[Subject(row.name, cell.scenario)] = measured
+                self.suspect(application, seen)
 
-    def add_calls(self, application: Application, fault: PlannedFault, result: Result) -> list[Subject]:
-        """Add the result of a fault on calls, and return those that must be blocked again, each by itself."""
-        self.experiments.append(result)
-        failing = weaknesses.still_failing(application, result)
-        unclear = []
-        for subject in fault.subjects:
-            call = application.call(subject)
-            ends = (application.services[call.caller].row.workloads[0], call.reference)
-            outcome = next((each for each in result.dependencies if (each.caller, each.dependency) == ends), None)
-            is_unknown = outcome is None or outcome.response is Response.UNKNOWN
-            if is_unknown and len(fault.subjects) > 1 and outages.disturbed(result):
-                unclear.append(subject)  # any of the calls may have made the user's requests fail
-                continue
-            if outcome is None or is_unknown:
-                self._add_unmeasured(subject, bare_reason(result) if outcome is None else outcome.evidence)
-                continue
-            if outcome.recovers is Recovery.NO and weaknesses.is_explained(application, call.caller, failing):
-                index = result.dependencies.index(outcome)
-                outcome = result.dependencies[index] = replace(outcome, recovers=Recovery.UNKNOWN, remedy="")
-                if len(fault.subjects) > 1:
-                    unclear.append(subject)
-                    continue
-            revealed = list(weaknesses.of_call(call, outcome))
-            self.calls[subject] = outcome
-            self.add_weaknesses(revealed)
-            self._add_tested(application, subject, FAIL if revealed else PASS)
-        return unclear
+    def suspect(self, application: Application, sightings: Iterable[Sighting]) -> None:
+        """Add what the latest fault has shown for the first time, so that its fault is repeated alone."""
+        for sighting in sightings:
+            sighting = _with_experiments(sighting, sighting.weakness.experiments or [len(self._results) - 1])
+            subject = sighting.subject
+            if known := self._known(sighting.weakness):
+                known.experiments.extend(sighting.weakness.experiments)
+            elif sighting.is_predicted and not sighting.is_ambiguous:
+                self._confirm(application, sighting)
+            elif self._attempts[subject] < MAX_ATTEMPTS:
+                self.suspected.setdefault(subject, []).append(sighting)
+                self.alone.add(subject)
+            else:
+                self._unconfirmed.append(replace(sighting.weakness, doubt="only the last repetition showed it"))
 
-    def add_weaknesses(self, revealed: Collection[Weakness]) -> None:
-        """Add a failed check to the latest experiment for each weakness, and keep those that are not known yet."""
-        checks = [
-            Check(name=each.kind, subject=each.service, verdict=FAIL, message=describe_weakness(each))
-            for each in revealed
-        ]
-        latest = self.experiments[-1]
-        checked = self.experiments[-1] = with_checks(latest, checks)
-        self.cells = [
-            dataclasses.replace(each, result=checked) if each.result is latest else each for each in self.cells
-        ]
-        for weakness in revealed:
-            if not any(_implies(known, weakness) for known in self.weaknesses):
-                self.weaknesses = [*(known for known in self.weaknesses if not _implies(weakness, known)), weakness]
+    def _confirm(self, application: Application, sighting: Sighting) -> None:
+        self.weaknesses.append(self.complete(application, sighting))
+        if sighting.requests is not None and sighting.requests.is_users:
+            # It would disturb the user's client again, and so put the other targets of a shared fault under suspicion.
+            service = sighting.weakness.service
+            self.alone |= {each for each in application.subjects() if own_target(each).partition("=")[0] == service}
 
-    def _add_tested(self, application: Application, subject: Subject, verdict: Verdict) -> None:
-        revision = application.revision(subject)
-        self.tested[subject] = Tested(subject=subject, at=model.timestamp(), verdict=verdict, revision=revision)
+    def _known(self, weakness: Weakness) -> Weakness | None:
+        same = (each for each in self.weaknesses if _is_same(each, weakness))
+        return next((each for each in same if each.accepted_by != limits.WAIVED_CELL or weakness.accepted_by), None)
+
+    def _conclude(
+        self, application: Application, trial: Trial, subject: Subject, seen: list[Sighting], doubts: Sequence[str]
+    ) -> None:
+        if subject.stage is Stage.AWAY_AT_START and not causes.has_started(trial, subject.service):
+            is_judged = (subject.service, subject.dependency) in self._served
+            doubts = (
+                [] if is_judged else ["a new pod did not start, and no silence has shown whether it can serve alone"]
+            )
+        omission = coverage.omission(application, trial, subject, self._results[-1], doubts)
+        verdicts = [self._results[-1].verdict]
+        for earlier in self.suspected.pop(subject, []):
+            again = next((each for each in seen if _is_same(each.weakness, earlier.weakness)), None)
+            if again is None and earlier.is_ambiguous and omission is None:
+                continue  # it was due to another target
+            if again is None:
+                doubt = f"its repetition showed nothing, because {omission.reason}" if omission else NOT_REPEATED
+                self._unconfirmed.append(replace(earlier.weakness, doubt=doubt))
+                verdicts.append(UNKNOWN if self._known(earlier.weakness) is None else PASS)
+            elif self._known(earlier.weakness) is None:
+                is_symptom = again.weakness.kind is WeaknessKind.FAILED_REQUESTS
+                best = earlier if is_symptom and not earlier.is_ambiguous else again
+                best = dataclasses.replace(best, watch_s=earlier.watch_s)
+                self._confirm(application, _with_experiments(best, earlier.weakness.experiments))
+        self.suspect(application, seen)
+        if subject.stage is Stage.SILENT:
+            self._add_call(application, trial, subject, is_measured=omission is None)
+        if subject in self.suspected:
+            return
+        known = [self._known(each.weakness) for each in seen]
+        verdicts += [UNKNOWN if each is None else _verdict_of(each) for each in known]
+        self.tested.pop(subject, None)
         self.unmeasured.pop(subject, None)
+        if omission and not seen:
+            self.unmeasured[subject] = omission
+        else:
+            revision = application.revision(subject)
+            self.tested[subject] = Tested(
+                subject=subject, at=model.timestamp(), verdict=merge(verdicts), revision=revision
+            )
+        self._skip_pointless(application, trial, subject)
 
-    def _add_unmeasured(self, subject: Subject, reason: str) -> None:
+    def _skip_pointless(self, application: Application, trial: Trial, subject: Subject) -> None:
+        """Leave out the stages that can show nothing, given what is known by now."""
+        if subject.stage is Stage.SILENT and trial.fault.target_of(subject) in trial.unused:
+            for stage in (Stage.SLOW, Stage.GONE):
+                other = replace(subject, stage=stage)
+                self.unmeasured[other] = Untested(other, Omission.UNSUPPORTED, coverage.UNUSED)
+        for call in self.with_lessons(application).calls:
+            if call.breaks_caller and self.pending([gone := call.subject(Stage.GONE)]) and gone not in self.suspected:
+                reason = "it does not even recover from an orderly loss; fix that first"
+                self.unmeasured[gone] = Untested(gone, Omission.UNSUPPORTED, reason)
+
+    def _give_up(self, subject: Subject, reason: str) -> None:
+        sightings = self.suspected.pop(subject, [])
+        self._unconfirmed += [replace(each.weakness, doubt=f"its repetition failed: {reason}") for each in sightings]
+        self.tested.pop(subject, None)
         self.unmeasured[subject] = Untested(subject, Omission.NOT_MEASURED, reason)
 
+    def _discard(self, fault: PlannedFault, result: Result, reason: str) -> None:
+        """Keep a fault's result without letting it blame anything. Its subjects get a smaller fault."""
+        self.overloads += 1
+        self._unclear.update(fault.subjects)
+        self.alone.update(fault.subjects if fault.kind in (Stage.SILENT, Stage.SLOW) else ())  # these start no pods
+        given_up = [subject for subject in fault.subjects if self._attempts[subject] >= MAX_ATTEMPTS - 1]
+        for subject in given_up:
+            self._give_up(subject, reason)
+        targets = [replace(each, kind="overloaded", verdict=UNKNOWN, budget_s=None) for each in result.targets]
+        verdict = FAIL if result.stop_reason else UNKNOWN if given_up else NOT_APPLICABLE
+        self._results.append(replace(result, verdict=verdict, reason=reason, starvation=reason, targets=targets))
 
-def _hit_worst_case(outcome: CellOutcome) -> bool:
-    measurement = outcome.measurement
-    if measurement is None:
-        return False
-    return not is_node_or_zone(measurement.target) or is_worst_case(outcome.cell, measurement.target)
+    def _add_cells(self, rows: Sequence[Row], outcomes: Sequence[CellOutcome]) -> None:
+        self.cells += outcomes
+        for row in rows:
+            for cell in row.cells:
+                worst = worst_measurement(row, cell, self._results)
+                if worst is not None and worst.experiment_number == len(self._results):
+                    measured = measured_cell(row, cell, self._results, current=True)
+                    self._measured_cells[Subject(row.name, cell.scenario)] = measured
+
+    def _add_call(self, application: Application, trial: Trial, subject: Subject, *, is_measured: bool) -> None:
+        call = application.call(subject)
+        served = causes.served(trial, call.caller)
+        self._served[call.ends] = served.label if served else ""
+        if is_measured and (outcome := strengths.measure(application, trial, call)):
+            self.calls[subject] = outcome
+            self._results[-1].dependencies.append(outcome)
 
 
-def _implies(first: Weakness, second: Weakness) -> bool:
-    """Return whether `second` is the same weakness, or one that only lacks the name of the dependency."""
-    return (first.kind, first.service) == (second.kind, second.service) and second.dependency in ("", first.dependency)
+def _verdict_of(weakness: Weakness) -> Verdict:
+    return Verdict.WAIVED if weakness.accepted_by else FAIL
+
+
+def _check(weakness: Weakness, verdict: Verdict) -> Check:
+    message = describe_weakness(weakness) + (f" Not confirmed: {weakness.doubt}." if weakness.doubt else "")
+    return Check(name=weakness.kind, subject=weakness.service, verdict=verdict, message=message)
+
+
+def _with_experiments(sighting: Sighting, indexes: Sequence[int]) -> Sighting:
+    return dataclasses.replace(sighting, weakness=replace(sighting.weakness, experiments=sorted(set(indexes))))
+
+
+def _is_same(first: Weakness, second: Weakness) -> bool:
+    """Return whether both are one weakness, also if only one of them shows the cause of its failed requests."""
+    kinds = {first.kind, second.kind}
+    is_symptom_of_other = WeaknessKind.FAILED_REQUESTS in kinds and not kinds.isdisjoint(_SAME_SYMPTOM)
+    return first.key == second.key or (is_symptom_of_other and first.service == second.service)
+
+
+def _without_explained(result: Result, trial: Trial, sightings: Collection[Sighting]) -> Result:
+    """Return the result without the failures that are weaknesses now, so that they are confirmed and can be waived."""
+    if not result.proof.proven and len(trial.unused) == len(trial.fault.targets):
+        return replace(result, verdict=NOT_APPLICABLE, reason=coverage.UNUSED)
+    others = [each.verdict for each in result.checks if each.affects_verdict]
+    others += [each.verdict for each in result.targets if each.kind != "app"]
+    is_unhealthy = result.healthy is None and not any(
+        each.weakness.kind in _UNHEALTHY or each.lasts for each in sightings
+    )
+    has_other_failure = result.stop_reason or result.healed is None or is_unhealthy or FAIL in others
+    if result.verdict is FAIL and sightings and not has_other_failure:
+        return replace(result, verdict=PASS, reason="the fault was proven and has ended")
+    return result

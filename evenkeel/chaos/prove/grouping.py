@@ -4,31 +4,47 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
-from functools import cache
+from functools import cache, partial
 from itertools import permutations
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Subject
-from evenkeel.chaos.prove.model import Application, PlannedFault
-
-MAX_TARGETS = 10
-"""The most workloads or calls that share a fault. It bounds the blast radius, and the pods that start at once."""
+from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.chaos.prove.model import MAX_TARGETS, Application, Kind, PlannedFault, hits_nodes
 
 Options = Mapping[Subject, Sequence[str]]
+Subjects = Mapping[str, Sequence[Subject]]
+Rule = Callable[[Sequence[str]], bool]
 
 
 def group(
-    application: Application, scenario: Scenario | None, options: Options, alone: Collection[Subject] = ()
+    application: Application, kind: Kind, options: Options, alone: Collection[Subject] = ()
 ) -> list[PlannedFault]:
-    """Return faults of one scenario that test every subject on one of its `options`.
+    """Return faults of one kind that test every subject on one of its `options`.
 
     The subjects in `alone` share their fault with no other target.
     """
-    if scenario is None:
-        return _group_calls(application, options, alone)
-    if scenario.traits.hits_one_workload:
-        return _group_services(application, scenario, options, alone)
-    return _cover(scenario, options)
+    if hits_nodes(kind):
+        return _cover(kind, options)
+    by_target = _by_target(options)
+    is_on_calls = kind in (Stage.SILENT, Stage.SLOW)
+    targets, independent = (_of_calls if is_on_calls else _of_services)(application, kind, by_target)
+    size = MAX_TARGETS if is_on_calls else application.max_starts
+
+    def may_share(shared: Sequence[str]) -> bool:
+        subjects = [subject for target in shared for subject in by_target[target]]
+        starts = len(subjects if kind is Stage.AWAY_AT_START else shared)
+        return starts <= size and not any(subject in alone for subject in subjects) and independent(shared)
+
+    groups: list[list[str]] = []
+    for target in targets:
+        if (fitting := next((each for each in groups if may_share([*each, target])), None)) is None:
+            groups.append([target])
+        else:
+            fitting.append(target)
+    return [
+        PlannedFault(kind, tuple(each), tuple(subject for target in each for subject in by_target[target]))
+        for each in map(sorted, groups)
+    ]
 
 
 def _by_target(options: Options) -> dict[str, list[Subject]]:
@@ -39,7 +55,7 @@ def _by_target(options: Options) -> dict[str, list[Subject]]:
     return subjects
 
 
-def _cover(scenario: Scenario, options: Options) -> list[PlannedFault]:
+def _cover(kind: Kind, options: Options) -> list[PlannedFault]:
     """Return a greedy set cover. Targets without an alternative come first, because they may make others needless."""
     remaining = dict(options)
     faults = []
@@ -47,62 +63,40 @@ def _cover(scenario: Scenario, options: Options) -> list[PlannedFault]:
         by_target = _by_target(remaining)
         unavoidable = {targets[0] for targets in remaining.values() if len(targets) == 1}
         target = max(sorted(unavoidable or by_target), key=lambda name: len(by_target[name]))
-        faults.append(PlannedFault(scenario, (target,), tuple(by_target[target])))
+        faults.append(PlannedFault(kind, (target,), tuple(by_target[target])))
         for subject in by_target[target]:
             del remaining[subject]
     return faults
 
 
-def _group_services(
-    application: Application, scenario: Scenario, options: Options, alone: Collection[Subject]
-) -> list[PlannedFault]:
-    """Return faults in which no tested service needs a target other than its own, and no workload is hit twice."""
-    by_target = _by_target(options)
-    needs = cache(application.needs)
+def _of_services(application: Application, kind: Kind, by_target: Subjects) -> tuple[list[str], Rule]:
+    """A workload and its dependency are not hit at once, since one can hide or heal the other."""
+    needs = cache(partial(application.needs, with_soft=True))
+
+    def hit(target: str) -> set[str]:
+        return {target, *(each.service for each in by_target[target] if kind is Stage.AWAY_AT_START)}
 
     def independent(targets: Sequence[str]) -> bool:
-        workloads = [workload for target in targets for workload in application.services[target].row.workloads]
-        return len(set(workloads)) == len(workloads) and not any(
-            subject in alone or other in needs(subject.service)
-            for target, other in permutations(targets, 2)
-            for subject in by_target[target]
+        services = [application.services[target] for target in targets]
+        workloads = [workload for service in services for workload in service.row.workloads]
+        if kind is Scenario.ROLLOUT and len({service.kind for service in services}) > 1:
+            return False  # each kind needs other permissions
+        return len(set(workloads)) == len(workloads) and all(
+            hit(other).isdisjoint(needs(name)) for target, other in permutations(targets, 2) for name in hit(target)
         )
 
-    dependencies_first = sorted(by_target, key=lambda name: (len(needs(name)), name))
-    return _first_fit(scenario, by_target, dependencies_first, independent)
+    return sorted(by_target, key=lambda name: (len(needs(name)), name)), independent
 
 
-def _group_calls(application: Application, options: Options, alone: Collection[Subject]) -> list[PlannedFault]:
-    """Return faults in which no caller can reach another one, except through a call that is blocked itself."""
-    by_target = _by_target(options)
+def _of_calls(application: Application, kind: Kind, by_target: Subjects) -> tuple[list[str], Rule]:
+    """No caller can reach another one, except through a call that is blocked itself."""
+    calls = {target: application.call(subjects[0]) for target, subjects in by_target.items()}
 
     def independent(targets: Sequence[str]) -> bool:
-        calls = [by_target[target][0] for target in targets]
-        reachable = {call: application.needs(call.service, blocked=calls, with_soft=True) for call in calls}
-        return not any(call in alone or other.service in reachable[call] for call, other in permutations(calls, 2))
+        shared = [calls[target] for target in targets]
+        blocked = shared if kind is Stage.SILENT else []
+        reachable = {call: application.needs(call.caller, blocked=blocked, with_soft=True) for call in shared}
+        return not any(other.caller in reachable[call] for call, other in permutations(shared, 2))
 
-    callers = {subject.service for subject in options}
-
-    def blocks_way_to_caller_first(target: str) -> tuple[bool, str]:
-        return by_target[target][0].dependency not in callers, target
-
-    return _first_fit(None, by_target, sorted(by_target, key=blocks_way_to_caller_first), independent)
-
-
-def _first_fit(
-    scenario: Scenario | None,
-    by_target: Mapping[str, Sequence[Subject]],
-    targets: Sequence[str],
-    independent: Callable[[Sequence[str]], bool],
-) -> list[PlannedFault]:
-    groups: list[list[str]] = []
-    for target in targets:
-        fitting = next((each for each in groups if len(each) < MAX_TARGETS and independent([*each, target])), None)
-        if fitting is None:
-            groups.append([target])
-        else:
-            fitting.append(target)
-    return [
-        PlannedFault(scenario, tuple(each), tuple(subject for target in each for subject in by_target[target]))
-        for each in map(sorted, groups)
-    ]
+    callers = {call.caller for call in calls.values()}
+    return sorted(calls, key=lambda target: (calls[target].dependency not in callers, target)), independent

@@ -7,7 +7,14 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from evenkeel.base.result.matrix import FAULT_KINDS, Cell, Row, Scenario
-from evenkeel.base.result.plan import Subject, Untested
+from evenkeel.base.result.plan import Stage, Subject, Untested
+from evenkeel.chaos.context import application as workloads
+
+Kind = Scenario | Stage
+KUBERNETES_API = "default/kubernetes"
+WORKLOAD_KINDS = tuple(dict.fromkeys([*FAULT_KINDS, *workloads.TEMPLATE_KINDS]))
+MAX_TARGETS = 10
+"""The most workloads or calls that share a fault, which bounds its blast radius."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -19,7 +26,9 @@ class Service:
     nodes: frozenset[str] = frozenset()  # those that run a Ready pod
     replicas: int = 1
     revision: str = ""  # changes with the pod template and the number of replicas
-    functional: bool = False  # the policy defines a request to it
+    digest: str = ""  # as in the file of measured dependencies
+    labels: Mapping[str, str] = field(default_factory=dict)  # of its workload
+    probe_s: float = 0.0  # until the slowest of its readiness and liveness probes has failed
     start_s: float = 0.0
     stop_s: float = 0.0
     eviction_s: float = 0.0  # how long a pod stays bound to an unreachable node
@@ -30,16 +39,21 @@ class Service:
         return self.row.workloads[0].partition(" ")[0] if self.row.workloads else ""
 
     @property
+    def app(self) -> workloads.Application:
+        """Its only workload, with its Service if it has one."""
+        namespace, _, name = self.row.workloads[0].partition(" ")[2].partition("/")
+        service = self.row.name.partition("/")[2] if self.row.probed_as else ""
+        return workloads.Application(self.kind, namespace, name, service)
+
+    @property
     def unsupported_reason(self) -> str:
         """Why no fault can test the service; empty if one can."""
         row = self.row
         if row.down_reason:
             return f"it is down already ({row.down_reason}); repair it first"
-        if len(row.workloads) != 1 or self.kind not in FAULT_KINDS:
+        if len(row.workloads) != 1 or self.kind not in WORKLOAD_KINDS:
             backends = ", ".join(row.workloads) or "no workload"
-            return f"a fault needs exactly one workload ({', '.join(FAULT_KINDS)}), and behind it is {backends}"
-        if not row.probed_as:
-            return "no Service selects its pods, so it can't be probed; `evenkeel prove --fault` tests its recovery"
+            return f"a fault needs exactly one workload ({', '.join(WORKLOAD_KINDS)}), and behind it is {backends}"
         return "" if self.nodes else "it has no Ready pod"
 
 
@@ -51,14 +65,19 @@ class Call:
     dependency: str
     measured: bool = False
     soft: bool = False  # a measurement has shown that the caller serves without it
-    breaks_caller: bool = False  # a measurement has shown that the caller does not recover from losing it
+    serves: str = ""  # a request that this run has seen the caller serve without it
+    breaks_caller: bool = False  # this run has confirmed that the caller does not recover from losing it
     expected: bool = True  # a manifest shows that the caller needs it, or someone has declared that
     reference: str = ""  # what a fault blocks, such as `Service shop/db` or `db.example:5432`
 
     @property
-    def subject(self) -> Subject:
-        """The subject that a fault on this call tests."""
-        return Subject(self.caller, dependency=self.dependency)
+    def ends(self) -> tuple[str, str]:
+        """The caller and the dependency."""
+        return self.caller, self.dependency
+
+    def subject(self, stage: Stage) -> Subject:
+        """Return the subject for one stage of the dependency."""
+        return Subject(self.caller, dependency=self.dependency, stage=stage)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -70,55 +89,108 @@ class Application:
     zones: Mapping[str, str] = field(default_factory=dict)  # by node; empty for a node without a zone
     control_planes: frozenset[str] = frozenset()
     detection_s: float = 0.0  # until a failed node is marked unreachable
+    max_starts: int = MAX_TARGETS  # the most workloads that may start pods at once
 
     def subjects(self) -> list[Subject]:
-        """Return all calls, and all cells whose scenario a fault can cause.
-
-        A service that is down has no cells. It gets one subject, so that it is listed as untested.
-        """
+        """Return each stage of each call, a pod kill and a rollout of each service, and the cells on nodes."""
         rows = [service.row for service in self.services.values()]
+        own = [Subject(row.name, scenario) for row in rows for scenario in (Scenario.POD, Scenario.ROLLOUT)]
         cells = [Subject(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault]
-        down = [Subject(row.name, Scenario.POD) for row in rows if row.down_reason]
-        return [*(call.subject for call in self.calls), *cells, *down]
+        return list(dict.fromkeys([*(call.subject(stage) for call in self.calls for stage in Stage), *own, *cells]))
 
     def call(self, subject: Subject) -> Call:
         """Return the call that `subject` names. Raises `KeyError` if there is none."""
-        return {call.subject: call for call in self.calls}[subject]
+        return {call.ends: call for call in self.calls}[subject.service, subject.dependency]
 
-    def cell(self, subject: Subject) -> Cell:
-        """Return the cell that `subject` names. Raises `KeyError` if there is none."""
-        return {cell.scenario.label: cell for cell in self.services[subject.service].row.cells}[subject.column]
+    def cell(self, subject: Subject) -> Cell | None:
+        """Return the cell that `subject` names, if the failure matrix has it."""
+        cells = self.services[subject.service].row.cells if subject.service in self.services else ()
+        return next((cell for cell in cells if cell.scenario is subject.scenario), None)
+
+    def limit_s(self, service: str, kind: Kind) -> float | None:
+        """Return the longest outage that the policy allows a service in a fault of this kind, if it has a limit."""
+        cell = self.cell(Subject(service, kind)) if isinstance(kind, Scenario) else None
+        return None if cell is None else cell.allowed_s
 
     def revision(self, subject: Subject) -> str:
         """Return a text that changes when a workload that `subject` is about changes."""
         names = (subject.service, subject.dependency)
         return "+".join(self.services[name].revision for name in names if name in self.services)
 
-    def needs(self, service: str, *, blocked: Collection[Subject] = (), with_soft: bool = False) -> set[str]:
+    def needs(self, service: str, *, blocked: Collection[Call] = (), with_soft: bool = False) -> set[str]:
         """Return the service and all that it calls, directly or not, without following the `blocked` calls."""
-        calls = [call for call in self.calls if (with_soft or not call.soft) and call.subject not in blocked]
+        calls = [call for call in self.calls if (with_soft or not call.soft) and call not in blocked]
         reached = {service}
         while further := {call.dependency for call in calls if call.caller in reached} - reached:
             reached |= further
         return reached
 
+    def callers_of(self, service: str) -> set[str]:
+        """Return the service and all that call it, directly or not."""
+        reached = {service}
+        while further := {call.caller for call in self.calls if call.dependency in reached} - reached:
+            reached |= further
+        return reached
+
+    def is_root(self, service: str, failing: Collection[str]) -> bool:
+        """Return whether `service` calls none of the other `failing` ones, except those that call it too."""
+        return (self.needs(service, with_soft=True) - self.callers_of(service)).isdisjoint(failing)
+
+    def nodes_of(self, fault: PlannedFault) -> set[str]:
+        """Return the nodes that a fault may disrupt."""
+        if fault.kind is Scenario.ZONE:
+            return {node for node, zone in self.zones.items() if zone in fault.targets}
+        return (set(filter(None, fault.targets)) or set(self.control_planes)) if fault.hits_nodes else set()
+
+    def origins(self, fault: PlannedFault, target: str) -> list[str]:
+        """Return the services that one target of a fault disturbs directly. Of a call, that is the caller."""
+        if not fault.hits_nodes:
+            return [target.partition("=")[0]]
+        nodes = self.nodes_of(fault) if target else set()
+        testable = {name: service for name, service in self.services.items() if not service.unsupported_reason}
+        return [name for name, service in testable.items() if not nodes.isdisjoint(service.nodes)]
+
+    def affected(self, fault: PlannedFault, target: str | None = None) -> set[str]:
+        """Return the services that a fault, or one of its targets, may disturb as far as the calls are known."""
+        targets = fault.targets if target is None else [target]
+        origins = {origin for one in targets for origin in self.origins(fault, one)}
+        hit = {workload for origin in origins for workload in self.services[origin].row.workloads}
+        origins |= {name for name, service in self.services.items() if hit.intersection(service.row.workloads)}
+        return {each for origin in origins for each in self.callers_of(origin)}
+
+    def called_services(self, fault: PlannedFault) -> list[str]:
+        """Return the NAMESPACE/NAME of the Services through which the fault's subjects call their dependencies."""
+        return sorted({self.call(subject).reference.removeprefix("Service ") for subject in fault.subjects})
+
 
 class Aim(NamedTuple):
-    """One thing that a fault hits. `scenario` is None for a call.
+    """One thing that a fault hits.
 
     `target` is the name of a node, a zone or a service, or `caller=dependency`. It is empty for the control-plane node
     of etcd's leader.
     """
 
-    scenario: Scenario | None
+    kind: Kind
     target: str
+
+
+def hits_nodes(kind: Kind) -> bool:
+    """Return whether a fault of this kind disrupts nodes, and not only pods or their calls."""
+    return isinstance(kind, Scenario) and not kind.traits.hits_one_workload
+
+
+def own_target(subject: Subject) -> str:
+    """Return the only target that tests a subject which is not about nodes."""
+    if subject.kind in (Stage.SILENT, Stage.SLOW):
+        return f"{subject.service}={subject.dependency}"
+    return subject.dependency or subject.service
 
 
 @dataclass(frozen=True)
 class PlannedFault:
     """One fault with its targets, as in `Aim`, and the subjects that it tests."""
 
-    scenario: Scenario | None
+    kind: Kind
     targets: tuple[str, ...]
     subjects: tuple[Subject, ...]
     outage_s: float = 0.0  # the longest estimated outage; infinite if one does not end by itself
@@ -127,8 +199,32 @@ class PlannedFault:
 
     @property
     def aims(self) -> list[Aim]:
-        """The fault's targets with its scenario."""
-        return [Aim(self.scenario, target) for target in self.targets]
+        """The fault's targets with its kind."""
+        return [Aim(self.kind, target) for target in self.targets]
+
+    @property
+    def scenario(self) -> Scenario | None:
+        """Its column in the failure matrix; None for a stage of a dependency."""
+        return self.kind if isinstance(self.kind, Scenario) else None
+
+    @property
+    def hits_nodes(self) -> bool:
+        """Whether it disrupts nodes."""
+        return hits_nodes(self.kind)
+
+    def target_of(self, subject: Subject) -> str:
+        """Return the target that tests a subject."""
+        return self.targets[0] if self.hits_nodes else own_target(subject)
+
+    def subjects_of(self, target: str) -> tuple[Subject, ...]:
+        """Return the subjects that one of the targets tests."""
+        return tuple(subject for subject in self.subjects if self.target_of(subject) == target)
+
+    def subject_for(self, target: str, service: str) -> Subject:
+        """Return the subject whose fault does to `service` again what `target` did."""
+        if self.hits_nodes:
+            return Subject(service, self.scenario)
+        return min(self.subjects_of(target), key=lambda subject: subject.service != service)
 
 
 @dataclass(frozen=True)

@@ -2,37 +2,69 @@
 
 from __future__ import annotations
 
+import dataclasses
+import datetime
+import logging
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import partial
 from textwrap import shorten
 
 from msgspec.structs import replace
 
 from evenkeel.base import progress
+from evenkeel.base.profile.acceptance import accepted_by
 from evenkeel.base.result.dependencies import Observations
-from evenkeel.base.result.plan import Omission, Subject, Untested
+from evenkeel.base.result.plan import Omission, Stage, Subject, Untested, Weakness
 from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.chaos.checks.verdict import with_checks
+from evenkeel.chaos.clients.functions.journeys import JourneyError
+from evenkeel.chaos.clients.prober.prober import ProberError
+from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.clients.probes import user_probes
+from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.prove import estimation, execution, experiments, health, peak_load, recording
+from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.prove import estimation, health, peak_load, recording, reproducers
 from evenkeel.chaos.prove.dependency_observation import observe_cluster
+from evenkeel.chaos.prove.execution import Executor
 from evenkeel.chaos.prove.findings import Findings
-from evenkeel.chaos.prove.model import Plan, PlannedFault
+from evenkeel.chaos.prove.late_damage import LAST_WATCH_S, LateDamage
+from evenkeel.chaos.prove.model import Application, Plan, PlannedFault
 from evenkeel.chaos.prove.replanning import Replanner
 from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.traffic import Traffic
+from evenkeel.chaos.prove.trial import Sighting
 from evenkeel.chaos.prove.urgency import current_results
 from evenkeel.chaos.result import FAIL, PASS, Result
 from evenkeel.chaos.safety import interrupt
+from evenkeel.chaos.safety.guard import GuardError
+from evenkeel.chaos.safety.journal import JournalError
+from evenkeel.chaos.safety.lease import LeaseBusyError
+from evenkeel.chaos.safety.preflight import RefusedError
+from evenkeel.chaos.safety.state import StateError
+from evenkeel.kube.artifacts.tools import ArtifactError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.snapshot import cpu_usage
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.usage import RecordedUsage
+from evenkeel.report.plan import describe_fault
+
+logger = logging.getLogger("evenkeel.experiments")
 
 HEALTH_TIMEOUT_S = 60.0
 REASON_WIDTH = 130  # two lines of progress; the report has all of it
-MAX_FAULTS_NOT_STARTED = 2  # in a row; each waits for a baseline that the next is unlikely to get
+MAX_FAULTS_IN_VAIN = 2  # in a row; each waits for a baseline that the next is unlikely to get
+MAX_OVERLOADS = 4  # in a row
+
+ENDING_ERRORS = (
+    *(ClusterError, UsageError, RefusedError, GuardError, JournalError, StateError, LeaseBusyError),
+    *(ArtifactError, ProberError, SamplesError, user_probes.ProbeError, JourneyError, LocustfileError),
+)
+"""What ends a run early. Its results until then are kept."""
 
 FaultCallback = Callable[[PlannedFault], None]
 
@@ -50,46 +82,93 @@ class PlanRun:
         deadline = time.monotonic() + seconds
         self.scope = scope
         self.settings = settings
-        self.findings = Findings()
+        self.findings = Findings(self._complete)
         self.observations: Observations | None = None
         self.plan = Plan([], [])
+        self._start_s: dict[str, float] = {}  # a pod that a fault has made unready seems to have started only then
         self._peaks: RecordedUsage | None = None
         self.estimates = self._estimate()
         scope.check(self.estimates.application)
         self._check_probed_services()
         self._earlier = recording.earlier_results(self.estimates.snapshot, settings)
         self._replanner = Replanner(settings, deadline, self._earlier)
+        self._executor = Executor(settings, Traffic(settings, self.estimates.application))
+        self._late_damage = LateDamage(self._executor)
+
+    @property
+    def application(self) -> Application:
+        """The application with all that the run has learned. Each overload halves what may start at once."""
+        application = self.findings.with_lessons(self.estimates.application)
+        services = {
+            name: dataclasses.replace(each, start_s=self._start_s.setdefault(name, each.start_s))
+            for name, each in application.services.items()
+        }
+        max_starts = max(1, application.max_starts >> self.findings.overloads)
+        return dataclasses.replace(application, services=services, max_starts=max_starts)
+
+    @property
+    def problems(self) -> list[str]:
+        """What the run has left broken."""
+        broken = sorted(filter(None, self._executor.broken))
+        return [*self._executor.problems, *(f"{name} still fails, and needs your attention" for name in broken)]
 
     def make_plan(self, *, read_only: bool = False) -> None:
-        """Observe the dependencies and make the first plan. Unless `read_only`, observing may start node shells."""
-        if not self.scope.service:
-            self._observe(replace(self.settings, allow_disruption=False) if read_only else self.settings)
-        self.plan = self._replanner.plan(self.estimates.application, self._pending())
+        """Observe the dependencies and make the first plan. Unless `read_only`, this starts the clients too.
+
+        Raises:
+            RefusedError: Disruption of this cluster is not permitted.
+        """
+        if read_only:
+            self._observe(replace(self.settings, allow_disruption=False))
+        else:
+            preparation.require_permission(self.settings)
+            with interrupt.graceful_shutdown():
+                self._executor.traffic.start()
+                with self._executor.traffic.with_locust():
+                    self._observe(self.settings)
+        self.plan = self._replanner.plan(self.application, self._pending())
+
+    def close(self) -> None:
+        """Stop the clients, and remove their pods."""
+        self._executor.traffic.close()
 
     def blast_radii(self) -> list[list[str]]:
         """Return what each fault of the plan would take down."""
-        return [self._replanner.dry_run(self.estimates.application, fault).blast_radius for fault in self.plan.faults]
+        return [self._replanner.dry_run(self.application, fault).blast_radius for fault in self.plan.faults]
 
     def run_faults(self, was_interrupted: Callable[[], bool], on_start: FaultCallback, on_result: FaultCallback) -> str:
-        """Run the first fault of the plan until it has none. Return why the run ends before that, if it does.
-
-        `on_result` is called as soon as a fault's result is in `findings`, before broken clients are restarted.
-        """
+        """Run the first fault of the plan until it has none. Return why the run ends before that, if it does."""
         while self.plan.faults and not was_interrupted():
-            on_start(self.plan.faults[0])
-            result = self._run_fault(self.plan.faults[0], was_interrupted, on_result)
+            on_start(fault := self.plan.faults[0])
+            result = self._run_fault(fault, was_interrupted)
+            on_result(fault)
             if was_interrupted():
                 break
             if reason := self._reason_to_stop(result):
                 return reason
-            if not self._pending():
-                break
-            probed = experiments.with_probed_services(self.settings, self.estimates.application, [])
-            if problems := health.problems(probed, HEALTH_TIMEOUT_S):
+            self._plan_again(fault)
+            if not self.plan.faults:
+                progress.report(f"watching for late damage, for {LAST_WATCH_S:.0f} s")
+                time.sleep(max(0.0, min(LAST_WATCH_S, self._replanner.remaining_s)))
+            if late := list(self._late_damage.sightings(self.application)):
+                self.findings.suspect(self.application, late)
+                self._plan_again(fault)
+            if not self.plan.faults:  # no later baseline would notice these
+                self._executor.broken = self._executor.traffic.failing()
+            services = [each for name, each in self.application.services.items() if name not in self._executor.broken]
+            apps = [service.app for service in services if not service.unsupported_reason]
+            if self.plan.faults and (problems := health.problems(self.settings, apps, HEALTH_TIMEOUT_S)):
                 return f"the cluster is not healthy: {'; '.join(problems)}"
-            self.estimates = self._estimate()
-            self.plan = self._replanner.plan(self.estimates.application, self._pending(), checked=1)
         return ""
+
+    def _plan_again(self, latest: PlannedFault) -> None:
+        self._replanner.separate(self.findings.alone)
+        is_stale = latest.kind is Stage.SILENT or latest.hits_nodes  # other faults change little but the placement
+        if not is_stale:
+            self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.suspected)
+        if is_stale or (self.plan.faults and self.plan.faults[0].hits_nodes):
+            self.estimates = self._estimate()
+            self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.suspected)
 
     def untested(self, stop_reason: str) -> list[Untested]:
         """Return the subjects without a result. `stop_reason` applies to those that the plan still has."""
@@ -126,33 +205,73 @@ class PlanRun:
 
     def _observe(self, settings: Settings) -> None:
         """Add the dependencies that traffic shows. They also decide which services may share a fault."""
-        progress.report("observing which services call which")
-        probed = experiments.with_probed_services(settings, self.estimates.application, [])
-        with interrupt.graceful_shutdown():
-            self.observations = observe_cluster(probed)
-        self.estimates = self._estimate()
+        if not self.scope.service:
+            progress.report("observing which services call which")
+            self.observations = observe_cluster(settings)
+            self.estimates = self._estimate()
 
     def _pending(self) -> Collection[Subject]:
         return self.findings.pending(self.scope.subjects(self.estimates.application))
 
-    def _run_fault(self, fault: PlannedFault, was_interrupted: Callable[[], bool], on_result: FaultCallback) -> Result:
-        application = self.estimates.application
+    def _run_fault(self, fault: PlannedFault, was_interrupted: Callable[[], bool]) -> Result:
+        application = self.application
         offered = peak_load.offer(self.estimates, fault, self.settings)
+        suspected = [each for subject in fault.subjects for each in self.findings.suspected.get(subject, ())]
         started = time.monotonic()
-        result = execution.run_fault(application, fault, offered, self._replanner, self.findings)
-        on_result(fault)
-        if not was_interrupted():
-            execution.restart_broken_clients(application, fault, result, self.settings, self.findings)
-            result = self.findings.experiments[-1]  # with the clients that did not recover
-        self._replanner.learn_from(fault, time.monotonic() - started if result.healthy else None)
-        reason = "" if result.verdict == PASS else f": {shorten(bare_reason(result), REASON_WIDTH, placeholder=' …')}"
-        progress.report(f"fault {len(self.findings.experiments)}: {result.verdict}{reason}")
-        return result
+        result, trial = self._executor.run(
+            application,
+            fault,
+            offered.settings,
+            remaining_s=self._replanner.remaining_s,
+            long_baseline=any(each.is_faint for each in suspected),
+            watch_s=max((each.watch_s for each in suspected), default=0.0),
+            was_interrupted=was_interrupted,
+        )
+        result = with_checks(result, list(peak_load.checks(offered, result)))
+        self.findings.add(application, fault, result, trial)
+        results = self.findings.experiments
+        if trial is not None:
+            self._start_s |= trial.start_times()
+            self._late_damage.note(application, trial, len(results) - 1)
+        is_typical = results[-1].verdict == PASS and not suspected
+        self._replanner.learn_from(fault, time.monotonic() - started if is_typical else None)
+        if trial is not None:
+            logger.info("fault %d: processes waited for a CPU %.0f%% of the time", len(results), 100 * trial.cpu_wait)
+        progress.report(f"fault {len(results)}: {shorten(self._outcome(results), REASON_WIDTH, placeholder=' …')}")
+        return results[-1]
+
+    def _outcome(self, results: Sequence[Result]) -> str:
+        def shown_now(weaknesses: Iterable[Weakness]) -> str:
+            return ", ".join(
+                f"{each.kind} in {each.service}" for each in weaknesses if len(results) - 1 in each.experiments
+            )
+
+        suspected = (each.weakness for sightings in self.findings.suspected.values() for each in sightings)
+        shown = {"confirmed": shown_now(self.findings.weaknesses), "to be repeated": shown_now(suspected)}
+        reason = "" if results[-1].verdict is PASS else f": {bare_reason(results[-1])}"
+        return (
+            "; ".join(f"{state}: {names}" for state, names in shown.items() if names)
+            or f"{results[-1].verdict}{reason}"
+        )
+
+    def _complete(self, application: Application, sighting: Sighting) -> Weakness:
+        weakness = sighting.weakness
+        today = datetime.datetime.now(datetime.UTC).date()
+        labels = application.services[weakness.service].labels
+        return replace(
+            weakness,
+            fault=describe_fault(sighting.subject),
+            accepted_by=weakness.accepted_by or accepted_by(self.settings.load_profile(), weakness, labels, today),
+            test_file=reproducers.file_name(weakness),
+            test=reproducers.source(application, sighting, self.settings),
+        )
 
     def _reason_to_stop(self, result: Result) -> str:
         if result.stop_reason and self.scope.namespace:
             return "a stop condition ended an earlier fault"
-        latest = self.findings.experiments[-MAX_FAULTS_NOT_STARTED:]
-        if sum(each.injected is None for each in latest) == MAX_FAULTS_NOT_STARTED:
-            return f"{MAX_FAULTS_NOT_STARTED} faults in a row could not start"
+        results = self.findings.experiments
+        if sum(each.injected is None for each in results[-MAX_FAULTS_IN_VAIN:]) == MAX_FAULTS_IN_VAIN:
+            return f"{MAX_FAULTS_IN_VAIN} faults in a row could not start"
+        if sum(bool(each.starvation) and each.verdict != PASS for each in results[-MAX_OVERLOADS:]) == MAX_OVERLOADS:
+            return "the cluster stays overloaded; give it more CPU, or test fewer services at a time"
         return ""

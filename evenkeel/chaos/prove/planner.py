@@ -7,10 +7,9 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from math import inf
 
-from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Subject, Tested, Untested
 from evenkeel.chaos.prove import durations, grouping
-from evenkeel.chaos.prove.model import Aim, Application, Plan, PlannedFault
+from evenkeel.chaos.prove.model import Aim, Application, Kind, Plan, PlannedFault
 from evenkeel.chaos.prove.targets import UnsupportedError, targets_for
 from evenkeel.chaos.prove.urgency import urgency
 
@@ -23,9 +22,10 @@ class Constraints:
 
     seconds: float = inf
     refused: Mapping[Aim, tuple[Omission, str]] = field(default_factory=dict)
-    unavailable: Mapping[Scenario | None, str] = field(default_factory=dict)  # why the cluster has no such fault
+    unavailable: Mapping[Kind, str] = field(default_factory=dict)  # why the cluster has no such fault
     alone: Collection[Subject] = ()  # these must not share a fault
-    slowdowns: Mapping[Scenario | None, float] = field(default_factory=dict)  # measured over estimated duration
+    first: Collection[Subject] = ()
+    slowdowns: Mapping[Kind, float] = field(default_factory=dict)  # measured over estimated duration
     results: Mapping[Subject, Tested] = field(default_factory=dict)  # of earlier runs, and not expired
 
 
@@ -33,17 +33,15 @@ def make_plan(application: Application, subjects: Iterable[Subject], constraints
     """Return the plan for `subjects`. Each is either tested by exactly one fault, or listed as untested."""
     options, untested = _options(application, subjects, constraints)
     faults = [
-        durations.with_duration(application, fault, constraints.slowdowns.get(scenario, 1.0))
-        for scenario, of_scenario in options.items()
-        for fault in grouping.group(application, scenario, of_scenario, constraints.alone)
+        durations.with_duration(application, fault, constraints.slowdowns.get(kind, 1.0))
+        for kind, of_kind in options.items()
+        for fault in grouping.group(application, kind, of_kind, constraints.alone)
     ]
 
-    def priority(fault: PlannedFault) -> tuple[object, bool, float]:
+    def priority(fault: PlannedFault) -> tuple[bool, object, float]:
         most_urgent = min(urgency(application, subject, constraints.results) for subject in fault.subjects)
-        # The first fault on a node packs the pods onto the others, so that each later one tests more of them.
-        # A new pod in between would spread them out again.
-        hits_nodes = fault.scenario is not None and not fault.scenario.traits.hits_one_workload
-        return most_urgent, hits_nodes, fault.seconds / len(fault.subjects)
+        is_repetition = any(subject in constraints.first for subject in fault.subjects)
+        return not is_repetition, most_urgent, fault.seconds / len(fault.subjects)
 
     fitting = []
     remaining_s = constraints.seconds
@@ -58,9 +56,9 @@ def make_plan(application: Application, subjects: Iterable[Subject], constraints
 
 def _options(
     application: Application, subjects: Iterable[Subject], constraints: Constraints
-) -> tuple[dict[Scenario | None, dict[Subject, list[str]]], list[Untested]]:
-    """Return the permitted targets of each subject by scenario, and the subjects that have none."""
-    options: dict[Scenario | None, dict[Subject, list[str]]] = defaultdict(dict)
+) -> tuple[dict[Kind, dict[Subject, list[str]]], list[Untested]]:
+    """Return the permitted targets of each subject by kind, and the subjects that have none."""
+    options: dict[Kind, dict[Subject, list[str]]] = defaultdict(dict)
     untested = []
     refused = constraints.refused
     for subject in subjects:
@@ -70,10 +68,10 @@ def _options(
             is_down = application.services[subject.service].row.down_reason
             untested.append(Untested(subject, Omission.REFUSED if is_down else Omission.UNSUPPORTED, str(error)))
             continue
-        if reason := constraints.unavailable.get(subject.scenario):
+        if reason := constraints.unavailable.get(subject.kind):
             untested.append(Untested(subject, Omission.NOT_APPLICABLE, reason))
-        elif permitted := [target for target in targets if Aim(subject.scenario, target) not in refused]:
-            options[subject.scenario][subject] = permitted
+        elif permitted := [target for target in targets if Aim(subject.kind, target) not in refused]:
+            options[subject.kind][subject] = permitted
         else:
-            untested.append(Untested(subject, *refused[Aim(subject.scenario, targets[0])]))
+            untested.append(Untested(subject, *refused[Aim(subject.kind, targets[0])]))
     return options, untested

@@ -6,16 +6,13 @@ import dataclasses
 import time
 from collections.abc import Collection, Iterable, Sequence
 
-from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Subject, Tested
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove import experiments
-from evenkeel.chaos.prove.model import Aim, Application, Plan, PlannedFault
+from evenkeel.chaos.prove.model import Aim, Application, Kind, Plan, PlannedFault, hits_nodes
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.urgency import current_results
-
-_DEPEND_ON_PLACEMENT = (Scenario.NODE, Scenario.ZONE, Scenario.CONTROL_PLANE, Scenario.DRAIN)
 
 
 class Replanner:
@@ -26,9 +23,9 @@ class Replanner:
         self._deadline = deadline
         self._earlier = earlier
         self._refused: dict[Aim, tuple[Omission, str]] = {}
-        self._unavailable: dict[Scenario | None, str] = {}
+        self._unavailable: dict[Kind, str] = {}
         self._alone: set[Subject] = set()
-        self._slowdowns: dict[Scenario | None, float] = {}
+        self._slowdowns: dict[Kind, float] = {}
         self._dry_runs: dict[tuple[Aim, ...], runner.Plan] = {}
 
     @property
@@ -36,8 +33,14 @@ class Replanner:
         """The seconds until the deadline."""
         return self._deadline - time.monotonic()
 
-    def plan(self, application: Application, subjects: Collection[Subject], checked: int | None = None) -> Plan:
-        """Return a plan whose first `checked` faults, or all, pass a dry run. This only reads from the cluster.
+    def plan(
+        self,
+        application: Application,
+        subjects: Collection[Subject],
+        checked: int | None = None,
+        first: Collection[Subject] = (),
+    ) -> Plan:
+        """Return a plan that begins with `first`. Its first `checked` faults, or all, pass a dry run. This only reads.
 
         Raises:
             ClusterError: The cluster can't be read.
@@ -51,6 +54,7 @@ class Replanner:
                 refused=self._refused,
                 unavailable=self._unavailable,
                 alone=self._alone,
+                first=first,
                 slowdowns=self._slowdowns,
                 results=results,
             )
@@ -65,9 +69,9 @@ class Replanner:
     def _exclude_unavailable_scenarios(self, application: Application, subjects: Collection[Subject]) -> None:
         """Exclude what this cluster does not offer, so that more time is not suggested as the remedy for it."""
         faults = make_plan(application, subjects, Constraints()).faults
-        for scenario, fault in {fault.scenario: fault for fault in reversed(faults)}.items():
+        for kind, fault in {fault.kind: fault for fault in reversed(faults)}.items():
             if reason := self.dry_run(application, fault).not_applicable:
-                self._unavailable[scenario] = reason
+                self._unavailable[kind] = reason
 
     def dry_run(self, application: Application, fault: PlannedFault) -> runner.Plan:
         """Return the fault's dry run, which is kept until the next fault has run."""
@@ -80,9 +84,7 @@ class Replanner:
         """Exclude the targets that are refused by themselves. If none is, the subjects no longer share a fault."""
         accepted = True
         for aim in fault.aims:
-            subjects = fault.subjects
-            if fault.scenario is None:
-                subjects = (subjects[fault.targets.index(aim.target)],)
+            subjects = fault.subjects_of(aim.target)
             dry_run = self.dry_run(application, dataclasses.replace(fault, targets=(aim.target,), subjects=subjects))
             if dry_run.refusals:
                 accepted = False
@@ -98,8 +100,8 @@ class Replanner:
     def learn_from(self, fault: PlannedFault, seconds: float | None) -> None:
         """Note that `fault` has run and may have moved pods. It took `seconds`; None if that was untypical."""
         if seconds is not None:
-            slowdown = self._slowdowns.get(fault.scenario, 1.0)
-            self._slowdowns[fault.scenario] = max(1.0, slowdown * seconds / fault.seconds)
+            slowdown = self._slowdowns.get(fault.kind, 1.0)
+            self._slowdowns[fault.kind] = max(1.0, slowdown * seconds / fault.seconds)
         self._dry_runs.clear()
-        if fault.scenario is not None:
-            self._refused = {aim: why for aim, why in self._refused.items() if aim.scenario not in _DEPEND_ON_PLACEMENT}
+        if fault.scenario is not None:  # whether a node may be hit depends on its pods
+            self._refused = {aim: why for aim, why in self._refused.items() if not hits_nodes(aim.kind)}

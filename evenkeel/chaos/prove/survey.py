@@ -8,14 +8,17 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Row, Strength
-from evenkeel.chaos.prove.model import Application, Call, Service
+from evenkeel.chaos.prove.model import KUBERNETES_API, MAX_TARGETS, Application, Call, Service
+from evenkeel.kube.quantities import quantity
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.eviction import NODE_FAILURE_TAINTS, eviction_delay_s
+from evenkeel.model.dependencies.workload_digest import workload_digest
 from evenkeel.model.impact.matrix import row_name
 from evenkeel.model.simulation.builders.model import build_model
 from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
 from evenkeel.model.simulation.model import Backend
 
+STARTS_PER_CPU = 1.5
 MAX_STARTUP_S = 120.0  # a pod that was unready for a moment seems to have taken until then to start
 
 
@@ -24,11 +27,14 @@ def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row]) -> Applica
     cluster = build_model(snapshot, profile).cluster
     backends = {name: backend for backend in cluster.backends if not backend.subset_of for name in _names(backend)}
     nodes = [] if cluster.unknown_nodes else list(cluster.state.nodes.values())
+    # The pods may all land on one node. Those of kind, which share a machine, each report all of its CPUs.
+    cpus = [
+        quantity((node.node.status.allocatable or {}).get("cpu", 1)) for node in nodes if not node.node.control_plane
+    ]
     return Application(
+        max_starts=max(1, min(MAX_TARGETS, round(STARTS_PER_CPU * min(cpus, default=1)))),
         services={
-            row.name: _service(row, backends[row.name], profile)
-            if row.name in backends
-            else Service(row=row, replicas=0)
+            row.name: _service(row, backends[row.name]) if row.name in backends else Service(row=row, replicas=0)
             for row in rows  # a Service that selects nothing has a row, but no backend
         },
         zones={node.name: node.zone for node in nodes},
@@ -41,16 +47,22 @@ def _names(backend: Backend) -> list[str]:
     return ["/".join(service.key) for service in backend.services] or [row_name(backend)]
 
 
-def _service(row: Row, backend: Backend, profile: Profile) -> Service:
+def _service(row: Row, backend: Backend) -> Service:
     ready = [pod for pod in backend.pods if pod.ready]
     tolerations = [pod.info.spec.tolerations for pod in ready]
+    containers = [container for pod in ready for container in pod.info.spec.containers or ()]
+    probes = [probe for each in containers for probe in (each.readiness_probe, each.liveness_probe) if probe]
     return Service(
         row=row,
         aliases=frozenset(_names(backend)),
         nodes=frozenset(pod.node.name for pod in ready if pod.node is not None),
         replicas=len(ready),
         revision=_revision(backend),
-        functional=any(name in profile.probes for name in _names(backend)),
+        digest=next((workload_digest(workload.spec) for workload in backend.workloads), ""),
+        labels=next((workload.labels for workload in backend.workloads), {}),
+        probe_s=max(
+            (each.period_seconds * each.failure_threshold + each.timeout_seconds for each in probes), default=0
+        ),
         start_s=max((min(pod.lifecycle.startup_s, MAX_STARTUP_S) + pod.owner.min_ready_s for pod in ready), default=0),
         stop_s=max((pod.lifecycle.terminates_after_s for pod in ready), default=0.0),
         eviction_s=max(
@@ -73,24 +85,20 @@ def find_calls(
     written: Collection[Edge],
     known: Collection[Edge],
     measured: Collection[Edge],
-    unrecovered: Collection[Edge] = (),
 ) -> list[Call]:
     """Return the calls of `services`: those `written` in manifests or declarations, and others that are `known`.
 
-    `measured` has those whose strength a fault has shown, and whose caller has not changed since. The callers
-    of those in `unrecovered` stayed broken.
+    `measured` has those whose strength a fault has shown, and whose caller has not changed since.
     """
     expected = {key for key, edge in _by_call(services, written) if edge.strength is not Strength.SOFT}
     strengths = {key: edge.strength for key, edge in _by_call(services, measured)}
-    breaking = {key for key, _ in _by_call(services, unrecovered)}
     references = {key: edge.target for key, edge in _by_call(services, [*written, *known, *measured])}
     return [
         Call(
             *key,
             measured=key in strengths,
             soft=strengths.get(key) is Strength.SOFT,
-            breaks_caller=key in breaking,
-            expected=key in expected,
+            expected=key in expected or key[1] == KUBERNETES_API,
             reference=reference,
         )
         for key, reference in sorted(references.items())

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from evenkeel.base.result.matrix import ROLLOUT_KINDS, Cell, Effect, Scenario
+from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.base.result.measurement import is_worst_case
-from evenkeel.base.result.plan import Subject
-from evenkeel.chaos.prove.model import Application
+from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.chaos.context.application import TEMPLATE_KINDS
+from evenkeel.chaos.prove.model import Application, hits_nodes, own_target
 
 
 class UnsupportedError(Exception):
@@ -21,23 +22,27 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
     service = application.services[subject.service]
     if service.unsupported_reason:
         raise UnsupportedError(service.unsupported_reason)
-    if subject.scenario is None:
-        if not service.functional:
-            raise UnsupportedError("only a real request shows what it does; define one under `probes` in the policy")
-        return [f"{subject.service}={subject.dependency}"]
-    cell = application.cell(subject)
-    if subject.scenario.traits.hits_one_workload:
-        return [_service_to_hit(application, subject.service, cell)]
+    if subject.kind in (Stage.GONE, Stage.AWAY_AT_START):
+        _require_own(application, subject)
+    if subject.scenario is Scenario.ROLLOUT and service.kind not in TEMPLATE_KINDS:
+        raise UnsupportedError(f"a {service.kind} has no pod template to change; test its update with `chaos.patched`")
+    if not hits_nodes(subject.kind):
+        return [own_target(subject)]
+    if not service.row.probed_as:
+        raise UnsupportedError("no Service selects its pods, so a fault on nodes would measure nothing of it")
+    if (cell := application.cell(subject)) is None:
+        raise UnsupportedError("the failure matrix no longer has that cell")
     return _nodes_or_zones(application, service.nodes, cell)
 
 
-def _service_to_hit(application: Application, name: str, cell: Cell) -> str:
-    """Return the service itself, or the dependency whose pod or rollout is its worst case."""
-    cause = application.services.get(cell.chain[-1]) if cell.chain else None
-    service = application.services[name] if cause is None or cause.unsupported_reason else cause
-    if cell.scenario is Scenario.ROLLOUT and service.kind not in ROLLOUT_KINDS:
-        raise UnsupportedError(f"only a {' or '.join(ROLLOUT_KINDS)} can be rolled out by a plan")
-    return service.row.name
+def _require_own(application: Application, subject: Subject) -> None:
+    dependency = application.services.get(subject.dependency)
+    if dependency is None:
+        raise UnsupportedError("the dependency is outside the namespace, so only the calls to it are disturbed")
+    if dependency.unsupported_reason:
+        raise UnsupportedError(dependency.unsupported_reason)
+    if not application.call(subject).reference.startswith("Service "):
+        raise UnsupportedError("the dependency is not called through a Service")
 
 
 def _nodes_or_zones(application: Application, hosts: frozenset[str], cell: Cell) -> list[str]:

@@ -6,17 +6,22 @@ from collections.abc import Iterable, Mapping
 from enum import IntEnum, auto
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.base.result.matrix import Effect
-from evenkeel.base.result.plan import Subject, Tested
-from evenkeel.chaos.prove.model import Application
+from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.result.plan import Stage, Subject, Tested
+from evenkeel.chaos.prove.model import Application, hits_nodes
+
+ORDER = (Scenario.ROLLOUT, Scenario.POD, Stage.SILENT, Stage.GONE, Stage.AWAY_AT_START, Stage.SLOW)
+"""The simplest fault that shows a weakness makes its test. A start is judged by what a silence has shown.
+
+Faults on nodes come last: the first packs the pods onto the other nodes, so that each later one tests more of them.
+"""
 
 
 class Tier(IntEnum):
     """The reasons to test a subject, the most urgent first."""
 
-    UNMEASURED_CALL = auto()
-    UNCERTAIN_CELL = auto()
-    UNTESTED = auto()
+    UNKNOWN = auto()  # only a fault can tell
+    ESTIMATED = auto()
     FAILED_BEFORE = auto()
     TESTED_BEFORE = auto()
 
@@ -27,11 +32,23 @@ def current_results(application: Application, results: Iterable[Tested]) -> dict
     return {subject: result for subject, result in latest.items() if result.revision == application.revision(subject)}
 
 
-def urgency(application: Application, subject: Subject, results: Mapping[Subject, Tested]) -> tuple[Tier, str]:
+def urgency(application: Application, subject: Subject, results: Mapping[Subject, Tested]) -> tuple[Tier, str, int]:
     """Return a key that sorts the most urgent subject first. `results` is that of `current_results`."""
+    key = _own_urgency(application, subject, results)
+    if subject.stage is Stage.SILENT and subject.dependency in application.services:  # a start is judged by it
+        tier, at, _ = _own_urgency(application, application.call(subject).subject(Stage.AWAY_AT_START), results)
+        return min(key, (tier, at, key[2]))
+    return key
+
+
+def _own_urgency(
+    application: Application, subject: Subject, results: Mapping[Subject, Tested]
+) -> tuple[Tier, str, int]:
+    order = ORDER.index(subject.kind) if subject.kind in ORDER else len(ORDER)
     if result := results.get(subject):
-        return Tier.FAILED_BEFORE if result.verdict is Verdict.FAIL else Tier.TESTED_BEFORE, result.at
-    if subject.scenario is None:
-        return Tier.UNTESTED if application.call(subject).measured else Tier.UNMEASURED_CALL, ""
+        return Tier.FAILED_BEFORE if result.verdict is Verdict.FAIL else Tier.TESTED_BEFORE, result.at, order
     cell = application.cell(subject)
-    return Tier.UNCERTAIN_CELL if cell.effect is Effect.UNKNOWN or cell.possible else Tier.UNTESTED, ""
+    is_certain = (
+        hits_nodes(subject.kind) and cell is not None and cell.effect is not Effect.UNKNOWN and not cell.possible
+    )
+    return Tier.ESTIMATED if is_certain else Tier.UNKNOWN, "", order

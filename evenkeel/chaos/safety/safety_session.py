@@ -11,13 +11,15 @@ import logging
 import secrets
 import socket
 import time
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 
 from evenkeel.chaos.safety import lease, leftovers, run_namespace
 from evenkeel.chaos.safety.guard import Guard, GuardError
 from evenkeel.chaos.safety.heal import HealResult, heal
 from evenkeel.chaos.safety.journal import RUNNER_ROLE, Journal
 from evenkeel.chaos.safety.lease import RunLease
-from evenkeel.chaos.safety.rollback import rollback
+from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.state import StateError, journal_path, journal_paths
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.connection.credentials import CredentialsError
@@ -79,6 +81,20 @@ class SafetySession:
             run_namespace.create(rest)
         self.lease.take()
         lease.refuse_if_overlapping(rest, run_namespace.namespace(self._cluster))
+
+    @contextmanager
+    def holding(self, rollbacks: Iterable[Rollback]) -> Iterator[None]:
+        """Record rollbacks that the experiments within a `with` statement leave alone, and run them at its end.
+
+        One that fails is left to the end of the session. Raises `JournalError`.
+        """
+        held = frozenset(self.journal.record("", each) for each in rollbacks)
+        self._shared |= held
+        try:
+            yield
+        finally:
+            others = frozenset(entry.id for entry in self.journal.entries()) - held
+            heal(self.journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, keep=others)
 
     def clean_up(self, timeout_s: float = ROLLBACK_TIMEOUT_S, keep: frozenset[int] = frozenset()) -> HealResult:
         """Roll back the changes of one experiment. The shared namespace and Lease stay, and the entries in `keep`."""

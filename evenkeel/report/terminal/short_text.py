@@ -23,10 +23,11 @@ from evenkeel.report import (
     service_counts,
     table,
     teams,
+    weaknesses,
     wording,
 )
 from evenkeel.report.environments import rows_of
-from evenkeel.report.fixes import merge_fixes, rank_fixes
+from evenkeel.report.fixes import fixable_rows, fixes_title, merge_fixes, rank_fixes
 from evenkeel.report.terminal import measurements, text
 from evenkeel.report.terminal.console import STYLES, BufferedConsole, cut, print_list
 
@@ -109,7 +110,9 @@ class _Summary:
         self.failures = [] if brief else environments.failures(self.runs)
         self.failures.sort(key=lambda failure: failure.control.layer != TESTS_LAYER)  # only its finding has the cause
         self.unknown = [] if brief else _unknown_controls(self.runs)
-        self.fixes = merge_fixes(fix for run in self.runs for fix in rank_fixes(rows_of(run), run.controls))
+        self.fixes = merge_fixes(
+            fix for run in self.runs for fix in rank_fixes(fixable_rows(run, rows_of(run)), run.controls)
+        )
         matrices = [run.matrix for run in self.runs if run.matrix and matrix.services_of(run.matrix.rows)]
         self.assumptions = list(dict.fromkeys(line for each in matrices for line in each.assumed_defaults))
 
@@ -125,14 +128,17 @@ class _Summary:
         measured = [] if self.brief else measurements.results(worst)
         # The defaults of the control plane's flags are the same for nearly every input.
         assumed = [line for line in self.assumptions if not line.startswith("--")]
+        found = weaknesses.of_run(worst)
         return [
             _Section(self._print_headline),
+            _notes("Fix first", "-", list(map(weaknesses.with_remedy, found.to_fix)), shown=1, wanted=(3, 8)),
             _Section(self._print_environments, len(self.all_runs), shown=2, wanted=(4, 8)),
             _Section(self._print_matrices, len(rows), shown=1, wanted=(3, 5)),
             _notes("With the change of --if", "-", what_if, shown=1, wanted=(8, 8)),
             _notes("Not evaluated", "?", [*gaps, *unknown], shown=1, wanted=(1, 2)),
             _Section(partial(measurements.print_results, worst, measured), len(measured), shown=1, wanted=(5, 8)),
             _Section(self._print_fixes, min(len(self.fixes), 5), shown=1, wanted=(2, 3)),
+            *(_notes(title, "-", lines, wanted=(1, 2)) for title, lines in found.remarks.items()),
             _Section(self._print_controls, 3 * len(self.failures), wanted=(2, 4)),
             _Section(self._print_unknown_controls, len(self.unknown)),
             _notes("Through dependencies", "-", chains),
@@ -215,7 +221,7 @@ class _Summary:
 
     def _print_fixes(self, console: BufferedConsole, count: int) -> None:
         entries = [(f"{number}.", _entry(str(fix))) for number, fix in enumerate(self.fixes[:count], 1)]
-        print_list(console, _title("Fix first", count, len(self.fixes)), entries)
+        print_list(console, _title(fixes_title(self.runs[0]), count, len(self.fixes)), entries)
 
     def _print_controls(self, console: BufferedConsole, count: int) -> None:
         """Print `count` entries: the title and the first finding of each failed control, and then their remedies."""

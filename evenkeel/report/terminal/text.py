@@ -12,8 +12,8 @@ from evenkeel.base.result.matrix import Matrix, Row
 from evenkeel.base.result.model import Control, Finding, Run, Verdict, VerdictCounts
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.result.verdict import VERDICTS
-from evenkeel.report import coverage, matrix, matrix_notes, teams, wording
-from evenkeel.report.fixes import rank_fixes
+from evenkeel.report import coverage, matrix, matrix_notes, teams, weaknesses, wording
+from evenkeel.report.fixes import fixable_rows, fixes_title, rank_fixes
 from evenkeel.report.terminal import matrix_table, measurements
 from evenkeel.report.terminal.console import STYLES, BufferedConsole, new_table, print_list
 from evenkeel.report.wording import one_line, verdict_label
@@ -30,8 +30,13 @@ def render(run: Run, *, width: int = 100, color: bool = False, brief: bool = Fal
     if headline := matrix.run_headline(run):
         console.print()
         console.print(headline, style="bold")
+    found = weaknesses.of_run(run)
+    to_fix = [(f"{number}.", _plain(weaknesses.with_remedy(each))) for number, each in enumerate(found.to_fix, 1)]
+    print_list(console, "Fix first", to_fix)
     if run.matrix is not None and run.matrix.rows:
         _print_matrix(console, run, run.matrix)
+    for title, lines in found.remarks.items():
+        print_list(console, title, [("-", _plain(line)) for line in lines])
     if run.diff_from_earlier is not None:
         console.print("", wording.describe_diff(run.diff_from_earlier), sep="\n")
     _print_teams(console, run)
@@ -126,8 +131,8 @@ def _print_matrix(console: BufferedConsole, run: Run, estimates: Matrix) -> None
     print_list(console, "Through dependencies", [("-", line) for line in matrix_notes.chains(rows, prefix, None)])
     print_list(console, "Causes", [("-", line) for line in matrix_notes.causes(rows, prefix)])
     print_list(console, "Unknown", [("?", line) for line in matrix_notes.unknown_reasons(rows, prefix, show_all=True)])
-    fixes = rank_fixes(rows, run.controls)
-    print_list(console, "Fix first", [(f"{number}.", str(fix)) for number, fix in enumerate(fixes, 1)])
+    fixes = rank_fixes(fixable_rows(run, rows), run.controls)
+    print_list(console, fixes_title(run), [(f"{number}.", str(fix)) for number, fix in enumerate(fixes, 1)])
     if not all(row.gap for row in rows):
         print_list(console, "Assumed", [("-", one_line(line)) for line in estimates.assumed_defaults])
     if estimates.what_if is not None:

@@ -38,6 +38,7 @@ def test_the_policy_of_the_working_directory_is_not_that_of_an_unrelated_path(mo
         "nodes: {ssh: curl evil}",
         "disruption: {contexts: ['*']}",
         "traffic: {locustfile: evil.py}",
+        "journeys: ['evil.py::run']",
         "prometheus: {url: 'http://evil', bearer_token: {file: ~/.kube/config}}",
         "grafana: {url: 'http://evil'}",
         "probes: {shop/web: [{url: 'http://evil'}]}",
@@ -49,6 +50,20 @@ def test_a_file_that_was_only_found_cannot_act_on_a_cluster_or_this_machine(line
     with pytest.raises(profiles.ProfileError, match=r"evenkeel\.yaml:2: .* --policy evenkeel\.yaml"):
         policy_file.find_for_cluster("")
     assert policy_file.find_for_cluster("evenkeel.yaml") == Path("evenkeel.yaml")
+
+
+def test_journeys_are_relative_to_the_policy() -> None:
+    write({"ops/evenkeel.yaml": "journeys: ['a.py::buy', '/b.py::TestShop::test_get[http://x/]']"})
+    journeys = profiles.load(policy=Path("ops/evenkeel.yaml")).journeys
+    assert journeys == ("ops/a.py::buy", "/b.py::TestShop::test_get[http://x/]")
+
+
+def test_an_audit_does_not_import_a_journey() -> None:
+    code = f"open({str(Path('imported').absolute())!r}, 'w').close()"
+    policy = "journeys: ['steps.py::buy', 'test_steps.py::test_buy']"
+    write({"web.yaml": service("web"), "evenkeel.yaml": policy, "steps.py": code, "test_steps.py": code})
+    assert evenkeel("audit", ".", "--policy", "evenkeel.yaml").exit_code in (0, 1)
+    assert not Path("imported").exists()
 
 
 def test_a_found_file_may_define_probes_inside_the_cluster() -> None:
@@ -64,6 +79,7 @@ def test_a_found_file_may_define_probes_inside_the_cluster() -> None:
         ("tiers:\n  critical: {survive: [nodes]}", ":2: tiers.critical: unknown scenario 'nodes'"),
         ("\nsource: {file: x}", ":2: unknown key 'source'"),
         ("baseline: ../../etc/passwd", ":1: the baseline must be in or below"),
+        ("journeys:\n- a.py::buy\n- a.py", ":3: expected a journey as PATH::NAME"),
         ("baseline: missing.yaml", "missing.yaml: No such file"),
         ("waivers: [{control: APP-99, owner: a, justification: b, expires: 2999-01-01}]", ":1: unknown control"),
         ("waivers: [{control: APP-01, owner: a, justification: b, expires: 2027-02-31}]", "a date or a number"),

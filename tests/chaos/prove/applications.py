@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario, TargetImpact
-from evenkeel.chaos.prove.model import Application, Call, Plan, Service
+from evenkeel.chaos.prove.model import Application, Call, Kind, Plan, Service
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 
 ZONES = {"a": "east", "b": "west", "c": "west", "master": "east"}
@@ -30,8 +30,13 @@ def outage(scenario: Scenario, seconds_by_target: dict[str, float], **fields: An
 
 def service(name: str, *cells: Cell, nodes: str = "a b", kind: str = "Deployment", **fields: Any) -> Service:
     row = Row(name=name, workloads=[f"{kind} {name}"], cells=list(cells))
-    defaults: dict[str, Any] = {"functional": True, "revision": "1", "aliases": frozenset([name])}
+    defaults: dict[str, Any] = {"revision": "1", "aliases": frozenset([name])}
     return Service(row=row, nodes=frozenset(nodes.split()), **defaults | fields)
+
+
+def worker(name: str) -> Service:
+    """Return a workload without a Service."""
+    return Service(row=Row(name=name, workloads=[f"Deployment {name}"], probed_as=""), nodes=frozenset("a"))
 
 
 def application(*services: Service, calls: str = "", **fields: Any) -> Application:
@@ -50,10 +55,12 @@ def application(*services: Service, calls: str = "", **fields: Any) -> Applicati
     )
 
 
-def plan(planned: Application, **constraints: Any) -> Plan:
-    return make_plan(planned, planned.subjects(), Constraints(**constraints))
+def plan(planned: Application, *kinds: Kind, **constraints: Any) -> Plan:
+    """Return the plan for the subjects of these kinds, or for all."""
+    subjects = [each for each in planned.subjects() if not kinds or each.kind in kinds]
+    return make_plan(planned, subjects, Constraints(**constraints))
 
 
-def targets(made: Plan, scenario: Scenario | None) -> list[str]:
-    """Return the targets of each fault of a scenario, sorted."""
-    return sorted(" ".join(fault.targets) for fault in made.faults if fault.scenario is scenario)
+def targets(made: Plan, kind: Kind) -> list[str]:
+    """Return the targets of each fault of a kind, sorted."""
+    return sorted(" ".join(fault.targets) for fault in made.faults if fault.kind is kind)

@@ -12,11 +12,11 @@ import pytest
 from evenkeel.base.result import plan as results
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Effect, Row, Scenario
-from evenkeel.base.result.plan import Omission, Subject
-from evenkeel.chaos.prove.durations import OVERHEAD_S, RESPOND_WITHIN_S, parse_duration
+from evenkeel.base.result.plan import Omission, Stage, Subject
+from evenkeel.chaos.prove.durations import OVERHEAD_S, parse_duration
 from evenkeel.chaos.prove.model import Aim
 from evenkeel.chaos.prove.urgency import current_results
-from tests.chaos.prove.applications import FAULTS, application, cell, outage, plan, service, targets
+from tests.chaos.prove.applications import FAULTS, application, cell, outage, plan, service, targets, worker
 
 POD = cell(Scenario.POD)
 DRAIN = cell(Scenario.DRAIN)
@@ -31,14 +31,14 @@ def result(subject: Subject, day: int, verdict: Verdict = Verdict.PASS, revision
 
 
 def test_one_drain_tests_every_service_with_a_pod_on_the_node() -> None:
-    made = plan(application(service("web", DRAIN, nodes="a b"), service("db", DRAIN, nodes="b c")))
+    made = plan(application(service("web", DRAIN, nodes="a b"), service("db", DRAIN, nodes="b c")), Scenario.DRAIN)
     assert targets(made, Scenario.DRAIN) == ["b"]
     assert len(made.faults[0].subjects) == 2
 
 
 def test_a_service_that_would_only_stand_by_gets_its_own_fault() -> None:
     shop = application(service("web", DRAIN, nodes="a"), service("db", DRAIN, nodes="c"), calls="web>db")
-    drains = {fault.targets: fault.subjects for fault in plan(shop).faults if fault.scenario}
+    drains = {fault.targets: fault.subjects for fault in plan(shop, Scenario.DRAIN).faults}
     assert drains == {("a",): (Subject("web", Scenario.DRAIN),), ("c",): (Subject("db", Scenario.DRAIN),)}
 
 
@@ -54,14 +54,26 @@ def test_the_node_of_the_worst_case_is_hit_although_another_runs_more_services()
 def test_a_cell_that_is_due_to_a_dependency_is_tested_on_the_node_of_the_dependency() -> None:
     web = service("web", outage(Scenario.NODE, {"Node c": 300}, chain=["web", "db"]), nodes="a b")
     database = service("db", outage(Scenario.NODE, {"Node c": 300}), nodes="c")
-    [fault] = plan(application(web, database)).faults
+    [fault] = plan(application(web, database), Scenario.NODE).faults
     assert (fault.targets, len(fault.subjects)) == (("c",), 2)
 
 
-def test_a_pod_cell_that_is_due_to_a_dependency_is_tested_by_killing_the_pod_of_the_dependency() -> None:
-    web = service("web", cell(Scenario.POD, Effect.OUT, seconds=9, chain=["web", "db"]))
-    shop = application(web, service("db", POD), service("cache", POD), calls="web>db web>cache")
-    assert targets(plan(shop), Scenario.POD) == ["cache", "db"]  # together, either could be why web fails
+@pytest.mark.parametrize("scenario", [Scenario.POD, Scenario.ROLLOUT])
+def test_every_workload_is_disrupted_itself_and_not_with_its_dependency(scenario: Scenario) -> None:
+    web = service("web", cell(scenario, Effect.OUT, seconds=9, chain=["web", "db"]))
+    shop = application(web, service("db", kind="StatefulSet"), worker("mailer"), calls="web>db web>mailer")
+    faults = targets(plan(shop), scenario)
+    assert ("web" in faults, sorted(" ".join(faults).split())) == (True, ["db", "mailer", "web"])
+
+
+def test_a_dependency_goes_through_every_stage_unless_it_is_outside_the_namespace() -> None:
+    made = plan(application(service("web"), service("db"), calls="web>db web>other/db"), *Stage)
+    assert [targets(made, stage) for stage in Stage] == [["web=db", "web=other/db"]] * 2 + [["db"]] * 2
+    assert {each.omission for each in made.untested} == {Omission.UNSUPPORTED}
+
+
+def test_no_more_workloads_start_at_once_than_the_cluster_can_carry() -> None:
+    assert targets(plan(application(*map(service, "vwxyz"), max_starts=2)), Scenario.ROLLOUT) == ["v w", "x y", "z"]
 
 
 def test_a_zone_is_chosen_by_the_nodes_of_the_pods() -> None:
@@ -80,7 +92,7 @@ def test_the_control_plane_fault_hits_the_leader_unless_a_pod_runs_on_such_a_nod
         ("", ["api db web"]),
         ("web>api api>db", ["api", "db", "web"]),
         ("web>db api>db", ["api web", "db"]),
-        ("web~api api>db", ["api", "db web"]),
+        ("web~api api>db", ["api", "db", "web"]),  # a soft dependency may hide a weakness too
         ("web>api api>web", ["api db", "web"]),
     ],
 )
@@ -101,23 +113,23 @@ def test_only_services_that_do_not_need_each_other_share_a_pod_kill(calls: str, 
 )
 def test_calls_share_a_fault_only_if_each_failure_has_one_cause(calls: str, count: int) -> None:
     shop = application(*map(service, ("web", "api", "db", "cache")), calls=calls)
-    assert len(plan(shop).faults) == count
+    assert len(plan(shop, Stage.SILENT).faults) == count
 
 
 def test_a_subject_that_must_be_alone_shares_no_fault() -> None:
     shop = application(*map(service, ("web", "api", "db")), calls="web>db api>db")
-    assert len(plan(shop, alone={Subject("web", dependency="db")}).faults) == 2
+    assert len(plan(shop, Stage.SILENT, alone={shop.calls[0].subject(Stage.SILENT)}).faults) == 2
 
 
-def test_the_store_needs_at_most_a_quarter_of_one_fault_per_cell() -> None:
+def test_the_store_needs_at_most_a_third_of_one_fault_per_subject() -> None:
     names = sorted(set(STORE_CALLS.replace(">", " ").split()))
     placements = [" ".join(pair) for pair in combinations("abc", 2)]
     services = [service(name, *map(cell, FAULTS), nodes=placements[n % 3]) for n, name in enumerate(names)]
     store = application(*services, calls=STORE_CALLS.replace("catalog>tax", "catalog~tax"))
     made = plan(store)
     assert not made.untested
-    assert len(targets(made, None)) == 3  # checkout has three dependencies
-    assert 4 * len(made.faults) <= len(store.subjects())
+    assert len(targets(made, Stage.SILENT)) == 3  # checkout has three dependencies
+    assert 3 * len(made.faults) <= len(store.subjects())
 
 
 @pytest.mark.parametrize("seed", range(30))
@@ -133,9 +145,9 @@ def test_every_subject_is_accounted_for_once_and_no_shared_fault_is_ambiguous(se
     assert Counter([*planned, *(each.subject for each in made.untested)]) == Counter(shop.subjects())
     assert made.seconds <= seconds
     for fault in made.faults:
-        if fault.scenario in (None, Scenario.POD, Scenario.ROLLOUT):
-            for first, second in permutations(fault.subjects, 2):
-                assert second.service not in shop.needs(first.service, blocked=fault.subjects)
+        blocked = [shop.call(each) for each in fault.subjects if fault.kind is Stage.SILENT]
+        for first, second in permutations((each.partition("=")[0] for each in fault.targets), 2):
+            assert second not in shop.needs(first, blocked=blocked)
 
 
 def test_a_refused_target_is_replaced_by_an_equally_good_one() -> None:
@@ -145,7 +157,7 @@ def test_a_refused_target_is_replaced_by_an_equally_good_one() -> None:
 
 def test_a_refused_worst_case_is_not_replaced_by_a_milder_one() -> None:
     web = service("web", outage(Scenario.NODE, {"Node a": 300, "Node b": 5}))
-    made = plan(application(web), refused={Aim(Scenario.NODE, "a"): (Omission.REFUSED, "no consent")})
+    made = plan(application(web), Scenario.NODE, refused={Aim(Scenario.NODE, "a"): (Omission.REFUSED, "no consent")})
     assert (made.faults, [each.reason for each in made.untested]) == ([], ["no consent"])
 
 
@@ -157,37 +169,51 @@ def test_a_refused_service_does_not_keep_the_others_from_their_shared_fault() ->
 
 def test_what_no_fault_can_test_is_listed_with_the_reason() -> None:
     down = dataclasses.replace(service("down"), row=Row(name="down", down_reason="no pod is Ready"))
-    database = service("db", cell(Scenario.ROLLOUT), kind="StatefulSet")
-    made = plan(application(database, service("web", functional=False), down, calls="web>db"))
-    assert not made.faults
-    assert {str(each.subject): (each.omission, each.reason[:22]) for each in made.untested} == {
-        "web -> db": (Omission.UNSUPPORTED, "only a real request sh"),
-        "db rollout": (Omission.UNSUPPORTED, "only a Deployment or R"),
-        "down pod": (Omission.REFUSED, "it is down already (no"),
+    made = plan(application(service("db", kind="Cluster"), service("job", kind="Job"), down))
+    assert [fault.subjects for fault in made.faults] == [(Subject("db", Scenario.POD),)]
+    assert {str(each.subject): each.omission for each in made.untested} == {
+        **dict.fromkeys(["db rollout", "job pod", "job rollout"], Omission.UNSUPPORTED),
+        **dict.fromkeys(["down pod", "down rollout"], Omission.REFUSED),
     }
 
 
-def test_unmeasured_calls_come_first_and_then_uncertain_cells() -> None:
-    web = service("web", POD, cell(Scenario.NODE, Effect.UNKNOWN), eviction_s=300)
-    made = plan(application(web, service("db"), calls="web>db"))
-    assert [fault.scenario for fault in made.faults] == [None, Scenario.NODE, Scenario.POD]
+def test_rollouts_come_first_and_uncertain_cells_before_certain_ones() -> None:
+    web = service("web", DRAIN, cell(Scenario.NODE, Effect.UNKNOWN), eviction_s=300)
+    kinds = [fault.kind for fault in plan(application(web, service("db"), calls="web>db")).faults]
+    assert (kinds[0], kinds[-2:]) == (Scenario.ROLLOUT, [Scenario.NODE, Scenario.DRAIN])
+
+
+def test_a_repetition_comes_before_all_else() -> None:
+    drain = Subject("web", Scenario.DRAIN)
+    assert plan(application(service("web", DRAIN)), first={drain}).faults[0].subjects == (drain,)
+
+
+@pytest.mark.parametrize("start_failed", [True, False], ids=["it failed", "it was not tested"])
+def test_a_later_run_too_learns_what_a_caller_serves_alone_before_it_judges_its_start(start_failed: bool) -> None:
+    shop = application(service("web"), service("db"), calls="web>db")
+    silent, away = map(shop.calls[0].subject, (Stage.SILENT, Stage.AWAY_AT_START))
+    earlier = {silent: result(silent, 1)} | ({away: result(away, 2, Verdict.FAIL)} if start_failed else {})
+    made = plan(shop, Stage.SILENT, Stage.AWAY_AT_START, results=earlier)
+    assert [fault.kind for fault in made.faults] == [Stage.SILENT, Stage.AWAY_AT_START]
 
 
 def test_a_fault_that_does_not_fit_is_left_out_and_shorter_ones_still_run() -> None:
     web = service("web", POD, cell(Scenario.NODE, Effect.UNKNOWN), eviction_s=300)
-    made = plan(application(web, detection_s=50), seconds=300)
+    made = plan(application(web, detection_s=50), Scenario.POD, Scenario.NODE, seconds=300)
     assert [fault.scenario for fault in made.faults] == [Scenario.POD]
     assert [each.omission for each in made.untested] == [Omission.NO_TIME]
 
 
 def test_a_fault_that_the_cluster_does_not_offer_is_not_blamed_on_the_time() -> None:
-    made = plan(application(service("web", DRAIN)), seconds=1, unavailable={Scenario.DRAIN: "no access"})
+    made = plan(
+        application(service("web", DRAIN)), Scenario.DRAIN, seconds=1, unavailable={Scenario.DRAIN: "no access"}
+    )
     assert [(each.omission, each.reason) for each in made.untested] == [(Omission.NOT_APPLICABLE, "no access")]
 
 
 def test_a_node_failure_lasts_until_the_pods_are_replaced() -> None:
     web = service("web", cell(Scenario.NODE), eviction_s=300, start_s=4)
-    [fault] = plan(application(web, detection_s=50)).faults
+    [fault] = plan(application(web, detection_s=50), Scenario.NODE).faults
     assert fault.recovery_s == 354
     assert fault.seconds > 354 + OVERHEAD_S
 
@@ -195,14 +221,18 @@ def test_a_node_failure_lasts_until_the_pods_are_replaced() -> None:
 def test_a_fault_that_will_break_a_client_again_includes_the_time_for_its_restart() -> None:
     shop = application(service("web", POD, start_s=20), service("db", POD), calls="web>db")
     fragile = dataclasses.replace(shop, calls=[dataclasses.replace(shop.calls[0], breaks_caller=True)])
-    before, after = ({fault.targets: fault.seconds for fault in plan(each).faults} for each in (shop, fragile))
-    assert after["db",] - before["db",] > 20 + RESPOND_WITHIN_S
+    before, after = (
+        {fault.targets: fault.seconds for fault in plan(each, Scenario.POD).faults} for each in (shop, fragile)
+    )
+    assert after["db",] - before["db",] >= 20
     assert after["web",] == before["web",]
 
 
 def test_a_scenario_that_took_longer_than_estimated_is_estimated_longer() -> None:
     shop = application(service("web", POD))
-    assert not plan(shop, seconds=1.5 * plan(shop).seconds, slowdowns={Scenario.POD: 2.0}).faults
+    assert not plan(
+        shop, Scenario.POD, seconds=1.5 * plan(shop, Scenario.POD).seconds, slowdowns={Scenario.POD: 2.0}
+    ).faults
 
 
 def test_a_later_run_takes_untested_cells_then_failed_ones_then_the_oldest() -> None:
@@ -237,4 +267,4 @@ def test_durations_need_a_unit() -> None:
 def test_faults_on_pods_come_before_those_on_nodes_even_if_they_test_less() -> None:
     others = [service(name, DRAIN) for name in ("x", "y", "z")]
     made = plan(application(service("web", POD, DRAIN), *others))
-    assert [fault.scenario for fault in made.faults] == [Scenario.POD, Scenario.DRAIN]
+    assert [fault.scenario for fault in made.faults] == [Scenario.ROLLOUT, Scenario.POD, Scenario.DRAIN]

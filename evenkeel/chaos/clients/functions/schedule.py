@@ -20,13 +20,21 @@ TICK_S = 0.05
 class Schedule:
     """Calls `function` with each call's index in the history, one call at a time, at most `rate` times a second.
 
-    Missed calls are not made up for, which would cause a burst after an outage.
+    Missed calls are not made up for, which would cause a burst after an outage. `judge` takes the place of
+    `error_of`, and gets only the calls that have ended in time.
 
     Raises:
         ValueError: `rate` or `timeout_s` is not a positive, finite number.
     """
 
-    def __init__(self, name: str, function: Callable[[int], object], rate: float, timeout_s: float) -> None:
+    def __init__(
+        self,
+        name: str,
+        function: Callable[[int], object],
+        rate: float,
+        timeout_s: float,
+        judge: Callable[[Attempt], str] | None = None,
+    ) -> None:
         if not (0 < rate < math.inf and 0 < timeout_s < math.inf):
             raise ValueError(f"client {name} has rate={rate} and timeout_s={timeout_s}: give finite numbers above 0")
         self.name = name
@@ -34,6 +42,7 @@ class Schedule:
         self.timeout_s = timeout_s
         self.last_exception: BaseException | None = None
         self._function = function
+        self._judge = judge or error_of
         self._caller = Caller()
         self._thread = threading.Thread(target=self._run, name="evenkeel-schedule", daemon=True)
         self._finishing = threading.Event()
@@ -97,7 +106,7 @@ class Schedule:
                 return
         if attempt.ends_by(deadline):
             self.last_exception = attempt.error
-            call = Call(self.name, start, attempt.ended - start, _error(attempt))
+            call = Call(self.name, start, attempt.ended - start, self._judge(attempt))
         else:
             self._caller.close()
             call = Call(self.name, start, self.timeout_s, f"no response within {self.timeout_s:g} s")
@@ -117,7 +126,7 @@ class Schedule:
         return [(self._last_tick, now)] if now - self._last_tick > max(RESOLUTION_S, self.interval_s) else []
 
 
-def _error(attempt: Attempt) -> str:
+def error_of(attempt: Attempt) -> str:
     """Return why a call has failed, or an empty string. Raises `TypeError` if the function has not done its work."""
     if attempt.error is not None:
         return describe(attempt.error)

@@ -14,7 +14,7 @@ import secrets
 import threading
 import time
 from base64 import b64encode
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -33,7 +33,7 @@ from evenkeel.chaos.clients.probes.placements import Placement
 from evenkeel.chaos.safety import run_namespace
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.preflight import allow
-from evenkeel.chaos.safety.rollback import rollback, rollback_action
+from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.base import Object
@@ -144,6 +144,18 @@ class Client:
             resource_path("pods", self._placement.namespace), Pod, {"labelSelector": f"{RUN_ID_LABEL}={self._run}"}
         )
         return next((pod for pod in pods if pod.name == self.pod), None)
+
+    def wait_until_running(self) -> str:
+        """Wait for the pod. Return an empty string if it runs, and otherwise its state. Raises `RestError`."""
+        state = ""
+        for _ in attempts(START_TIMEOUT_S, POLL_S):
+            pod = self.read_pod()
+            if pod is not None and pod.status.phase == "Running" and self.fits_node():
+                return ""
+            state = helper_pods.pod_state(pod)
+            if pod is None or pod.finished:
+                break
+        return state
 
     def fits_node(self) -> bool:
         """Return whether the program is known to run there. One for another architecture is briefly Running too."""
@@ -263,9 +275,15 @@ def _make_evictable(pod: dict[str, Any], config_map: Object) -> None:
 
 def record_removal(journal: Journal, cluster: Cluster, run: str, targets: Sequence[Target]) -> None:
     """Record the removal of all that a run's clients create for `targets`. Raises `JournalError`."""
-    journal.record("", rollback(remove, "remove the pods that probe from inside", cluster, {"run": run}))
+    for removal in removals(cluster, run, targets):
+        journal.record("", removal)
+
+
+def removals(cluster: Cluster, run: str, targets: Sequence[Target]) -> Iterator[Rollback]:
+    """Yield the rollbacks that remove all that a run's clients create for `targets`."""
+    yield rollback(remove, "remove the pods that probe from inside", cluster, {"run": run})
     if any(target.from_profile for target in targets):
-        journal.record("", rollback(remove_requests, "remove the probes' Secrets", cluster, {"run": run}))
+        yield rollback(remove_requests, "remove the probes' Secrets", cluster, {"run": run})
 
 
 @rollback_action("delete-probe-pods")

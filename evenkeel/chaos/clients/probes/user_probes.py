@@ -216,6 +216,7 @@ def _proxy_path(probe: Probe, namespace: str, service: Service) -> str:
 
 def _outside(context: ExperimentContext, target: Target, template: PodTemplate, *, by_user: bool) -> Target:
     """Return the checked and classified target. Only a URL of the API's service proxy gets the cluster's connection."""
+    target = msgspec.structs.replace(target, outside=True)
     path = target.url.removeprefix(context.rest.host)
     prefix = SERVICE_PROXY.match(path)
     if prefix is None:

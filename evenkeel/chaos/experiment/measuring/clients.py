@@ -5,13 +5,11 @@ from __future__ import annotations
 import logging
 
 from evenkeel.base import progress
-from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
 from evenkeel.chaos.clients.prober.sample import Recording, write_recording
 from evenkeel.chaos.clients.probes import client, long_timeouts, placements, routes
-from evenkeel.chaos.clients.probes.client import MAX_LAG_S, POLL_S, START_TIMEOUT_S, Client
+from evenkeel.chaos.clients.probes.client import MAX_LAG_S, Client
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
@@ -129,7 +127,7 @@ def start(run: ExperimentRun, measurement: Measurement, lasts_s: float) -> None:
         for probe_client in created:
             probe_client.create_pod(lasts_s)
         for probe_client in created:
-            if problem := wait_until_running(probe_client):
+            if problem := probe_client.wait_until_running():
                 failed.append(f"on {probe_client.node}: {problem}")
             else:
                 probe_client.start()
@@ -167,19 +165,6 @@ def _nodes(run: ExperimentRun) -> tuple[frozenset[str], str]:
 def _expected_text(run: ExperimentRun) -> str:
     """Return the text that a response must contain, or an empty string if `--app-expect` applies to `--app-url`."""
     return "" if run.settings.app_url else run.settings.app_expect
-
-
-def wait_until_running(probe_client: Client) -> str:
-    """Wait for the client's pod. Return an empty string if it runs, and otherwise its state. Raises `RestError`."""
-    state = ""
-    for _ in attempts(START_TIMEOUT_S, POLL_S):
-        pod = probe_client.read_pod()
-        if pod is not None and pod.status.phase == "Running" and probe_client.fits_node():
-            return ""
-        state = helper_pods.pod_state(pod)
-        if pod is None or pod.finished:
-            break
-    return state
 
 
 def current_recordings(run: ExperimentRun, measurement: Measurement) -> list[Recording]:

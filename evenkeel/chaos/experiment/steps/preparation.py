@@ -136,6 +136,12 @@ def check_settings(settings: Settings) -> None:
         raise preflight.RefusedError(refusals)
 
 
+def require_permission(settings: Settings) -> None:
+    """Raise `RefusedError` unless the user has permitted disruption of exactly this cluster."""
+    if refusals := not_permitted(settings, settings.load_profile(), settings.open_cluster()):
+        raise preflight.RefusedError(refusals)
+
+
 def check(run: ExperimentRun) -> None:
     """Check the consent, capabilities and permissions that the fault needs, and the health of the cluster.
 

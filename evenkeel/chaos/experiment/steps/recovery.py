@@ -164,7 +164,8 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
     Return the problems that remain after a timeout, and otherwise an empty string.
     """
     experiment = run.experiment
-    progress.report(f"waiting for a healthy cluster, for up to {experiment.healthy_within_s:.0f} s")
+    if experiment.healthy_within_s:
+        progress.report(f"waiting for a healthy cluster, for up to {experiment.healthy_within_s:.0f} s")
     healthy_since = NEVER
     problems: list[str] = ["not checked yet"]
     started = run.clock.now()

@@ -2,13 +2,26 @@
 
 from __future__ import annotations
 
+import time
+
 from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault
+from evenkeel.chaos.faults.fault_checks import Ending
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.kube.clusters.nodes import pod_filter
+
+RESET_TARGET = "reset"
+REFUSAL_S = 1.0
+
+
+def _reset(context: ExperimentContext, victim: Victim) -> Check:
+    edge_filters.reset_connections(context, victim)
+    time.sleep(REFUSAL_S)
+    return checked("connections-reset", True, f"the connections of {victim} were reset")
 
 
 class DependencyBlock(Fault):
@@ -20,11 +33,15 @@ class DependencyBlock(Fault):
 
     id = "F-49"
     title = "block a caller's traffic to a dependency"
-    targets = {"edges": "the edges that --edge names"}
+    targets = {
+        "edges": "the edges that --edge names",
+        RESET_TARGET: "the same, and a block of a test ends by resetting their connections too",
+    }
     requirements = edge_filters.REQUIREMENTS
     disruption = edge_filters.DISRUPTION
     timing = edge_filters.TIMING
     persistence = edge_filters.PERSISTENCE
+    checks = (Ending(_reset, targets=[RESET_TARGET]),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         return edge_filters.select(context, Impairment.BLOCK)

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import dataclasses
+
 from evenkeel.chaos.context.aim import NamedPod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.faults import pod_deletion
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.faults.node_files import shell
@@ -13,6 +16,7 @@ from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.clusters.nodes import pod_filter, timer
 
+DELETED_TARGET = "deleted"
 DISCARD_PORT = 9  # any port would do, because a refusal is a response too
 
 
@@ -31,10 +35,13 @@ class PodCutOff(Fault):
 
     id = "F-52"
     title = "cut a pod off from the network"
-    targets = {"any": "a Ready pod of the application"}
+    targets = {
+        "any": "a Ready pod of the application",
+        DELETED_TARGET: "a Ready pod that is then deleted, so that its connections die as with its node",
+    }
     application_targets = tuple(targets)
     aims = (NamedPod,)
-    requirements = unresponsive.REQUIREMENTS
+    requirements = dataclasses.replace(unresponsive.REQUIREMENTS, permissions=pod_deletion.APP_PERMISSIONS)
     disruption = unresponsive.DISRUPTION
     timing = unresponsive.TIMING
     observers = unresponsive.OBSERVERS
@@ -42,7 +49,7 @@ class PodCutOff(Fault):
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         pod = app_pods.ready_pods(context)[0]
-        victim = Victim.from_pods(pod, addresses=(pod.status.pod_ip, pod.status.host_ip))
+        victim = Victim.from_pods(pod, addresses=(pod.status.pod_ip, pod.status.host_ip), target=target)
         if pod.spec.host_network:
             raise NoVictimError(
                 f"{victim} has hostNetwork, so it can't be cut off without its node; use partition or process-freeze"
@@ -55,9 +62,13 @@ class PodCutOff(Fault):
         context.cluster.change_node(
             victim.node, _timer_name(uid), pod_filter.cut_off_script(uid), pod_filter.reconnect_script(uid)
         )
+        if victim.target == DELETED_TARGET:
+            pod_deletion.delete_pods(context, victim)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Send packets in both directions between the pod and its node, and return what became of them."""
+        if victim.target == DELETED_TARGET:  # `inject` deletes it only once its filter is in place
+            return pod_deletion.pod_uids(context, victim)
         pod_ip, node_ip = victim.addresses
         script = f"""\
 ({pod_filter.in_pod_script(victim.uid, timer.datagram_script(node_ip, DISCARD_PORT))})

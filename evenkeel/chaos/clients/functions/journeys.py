@@ -1,0 +1,152 @@
+"""A journey: a function or a pytest test of the user's that is called on a schedule, and the checks that it returns."""
+
+from __future__ import annotations
+
+import hashlib
+import importlib.util
+import inspect
+import math
+import sys
+import threading
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from types import ModuleType
+
+from msgspec.structs import replace
+
+from evenkeel.chaos.clients.functions import settling
+from evenkeel.chaos.clients.functions.caller import Attempt, describe, name_of
+from evenkeel.chaos.clients.functions.pytest_process import PytestProcess
+from evenkeel.chaos.clients.functions.schedule import Schedule, error_of
+from evenkeel.chaos.clients.functions.settling import Check, Settlement
+from evenkeel.chaos.history.calls import CallHistory
+
+__all__ = ["Journey", "JourneyError", "Settlement"]
+
+
+class JourneyError(ValueError):
+    """A journey can't be loaded. The message says why and what to do, and holds no secret."""
+
+    def __init__(self, reference: str, problem: str) -> None:
+        super().__init__(f"journey {reference}: {problem}")
+
+
+class Journey:
+    """Calls a function, or what "PATH::NAME" names, `rate` times a second. Nothing is imported or run before `start`.
+
+    Raises:
+        ValueError: `rate` or `timeout_s` is not a positive, finite number.
+    """
+
+    def __init__(self, source: str | Callable[[], object], *, rate: float = 2, timeout_s: float = 10) -> None:
+        self.reference = source if isinstance(source, str) else ""
+        self.name = _last_part(source) if isinstance(source, str) else name_of(source)
+        self.schedule = Schedule(self.name, lambda _: self._function(), rate, timeout_s, self._judge)
+        self._source = source
+        self._function: Callable[[], object]
+        self._pytest: PytestProcess | None = None
+        self._lock = threading.Lock()
+        self._checks: list[tuple[float, Check]] = []  # with the end of the call that returned each
+
+    def start(self) -> None:
+        """Load the journey, and begin with its first call. Raises `JourneyError`."""
+        try:
+            self._function = self._load() if isinstance(self._source, str) else self._source
+        except BaseException:
+            self.stop()
+            raise
+        self.schedule.start()
+
+    def history(self, start: float) -> CallHistory:
+        """Return the calls so far, for a journey whose warm-up ended at `start`."""
+        history = self.schedule.history(start)
+        return replace(history, problem=(self._pytest.failure() if self._pytest else "") or history.problem)
+
+    def settle(self, until: float, patience_s: float = 30, since: float = -math.inf) -> Settlement:
+        """Evaluate the checks of the calls that ended from `since` to `until`, and forget those of earlier calls.
+
+        Checks that have held before are evaluated again, because a fault can lose what was already stored.
+        """
+        with self._lock:
+            self._checks = [(ended, check) for ended, check in self._checks if ended >= since]
+            checks = [check for ended, check in self._checks if ended <= until]
+        return settling.settle(checks, self.schedule.timeout_s, patience_s)
+
+    def stop(self) -> None:
+        """End the calls and any child process. `settle` still works, and a second call does nothing."""
+        self.schedule.stop()
+        if self._pytest is not None:
+            try:
+                self.schedule.finish()  # or the end of the process would count as a failed call
+            finally:
+                self._pytest.stop()
+
+    def _load(self) -> Callable[[], object]:
+        file, _, name = self.reference.partition("::")
+        path = Path(file).absolute()
+        if not name:
+            raise JourneyError(self.reference, "name a function or a test, as in journeys.py::checkout")
+        if not path.is_file():
+            raise JourneyError(self.reference, "there is no such file; correct its path")
+        if not self.name.startswith("test"):
+            return _function_in(path, name, self.reference)
+        self._pytest = PytestProcess(f"{path}::{name}", self.schedule.timeout_s)
+        if problem := self._pytest.set_up():
+            raise JourneyError(self.reference, f"{problem}; it must be one test that passes when pytest runs it alone")
+        return self._pytest.run_test
+
+    def _judge(self, attempt: Attempt) -> str:
+        """Return why a call that ended in time has failed, and keep its check."""
+        if attempt.error is not None:
+            return describe(attempt.error)
+        if self._pytest is not None:
+            return str(attempt.value)
+        if not (inspect.isroutine(attempt.value) or isinstance(attempt.value, partial)):  # a response may be callable
+            return error_of(attempt)
+        with self._lock:
+            self._checks.append((attempt.ended, attempt.value))
+        return ""
+
+
+def _last_part(reference: str) -> str:
+    """Return the name in a reference, with any parameters, which may themselves contain "::"."""
+    node, bracket, parameters = reference.partition("::")[2].partition("[")
+    return node.rpartition("::")[2] + bracket + parameters or reference
+
+
+def _function_in(path: Path, name: str, reference: str) -> Callable[[], object]:
+    try:
+        function: Callable[[], object] | None = getattr(_imported(path), name, None)
+    except KeyboardInterrupt:
+        raise
+    except BaseException as error:  # also sys.exit and pytest.skip
+        raise JourneyError(reference, f"importing the file fails ({describe(error)}); correct that") from None
+    if (monkey := sys.modules.get("gevent.monkey")) and monkey.is_module_patched("threading"):
+        raise JourneyError(reference, "gevent has replaced the threads that guard a fault; don't import it or locust")
+    if not callable(function):
+        raise JourneyError(reference, f"the file has no function {name}; correct the name")
+    try:
+        inspect.signature(function).bind()
+    except (TypeError, ValueError):
+        raise JourneyError(reference, "it needs arguments; only a test, whose name starts with `test`, may") from None
+    return function
+
+
+def _imported(path: Path) -> ModuleType:
+    """Import a file once for all of its journeys, under a name that hides no other module."""
+    name = f"evenkeel_journey_{hashlib.sha256(bytes(path.resolve())).hexdigest()[:16]}"
+    if name in sys.modules:
+        return sys.modules[name]
+    spec = importlib.util.spec_from_file_location(name, path)
+    if spec is None or spec.loader is None:
+        raise ImportError("its name does not end in .py")
+    if str(path.parent) not in sys.path:
+        sys.path.append(str(path.parent))  # last, so that its neighbours can't replace what a rollback imports
+    module = sys.modules[name] = importlib.util.module_from_spec(spec)
+    try:
+        spec.loader.exec_module(module)
+    except BaseException:
+        del sys.modules[name]
+        raise
+    return module

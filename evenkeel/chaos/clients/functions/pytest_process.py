@@ -1,0 +1,93 @@
+"""Runs one pytest test on request in a process of its own, which ends when this one does, even by SIGKILL."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from contextlib import closing, suppress
+
+from evenkeel.chaos.clients.functions import repeating_plugin
+from evenkeel.chaos.clients.functions.caller import Caller
+from evenkeel.chaos.safety.process import terminate_group
+
+SET_UP_TIMEOUT_S = 300.0
+ENDED = "its pytest process has ended"
+
+
+class PytestProcess:
+    """A pytest process, which starts when the object is created. Its output may hold secrets, so it is never shown."""
+
+    def __init__(self, node_id: str, timeout_s: float) -> None:
+        self._timeout_s = timeout_s
+        self._lock = threading.Lock()
+        self._failure = ""
+        self._stopped = False
+        self._errors = tempfile.TemporaryFile()  # noqa: SIM115 - `stop` closes it
+        self._process = subprocess.Popen(
+            [sys.executable, "-P", "-m", repeating_plugin.__name__, node_id, str(timeout_s)],
+            bufsize=0,  # closing a buffered pipe would wait for a call that reads from it
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=self._errors,
+            start_new_session=True,
+        )
+        assert self._process.stdin is not None
+        assert self._process.stdout is not None
+        self._requests, self._replies = self._process.stdin, self._process.stdout
+
+    def set_up(self) -> str:
+        """Wait until the test's fixtures are set up. Return why they are not, or an empty string."""
+        with closing(Caller()) as caller:
+            attempt = caller.start(self._reply)
+            if not attempt.ends_by(time.monotonic() + SET_UP_TIMEOUT_S):
+                return f"collecting it and setting its fixtures up takes more than {SET_UP_TIMEOUT_S:g} s"
+        if attempt.error is None:
+            return str(attempt.value)
+        self._errors.seek(0)
+        return repeating_plugin.useful_line(self._errors.read().decode(errors="replace")) or ENDED
+
+    def run_test(self) -> str:
+        """Run the test once. Return why it has failed, or an empty string."""
+        # A call that has timed out keeps the lock until its reply, which must not pass for that of a later call.
+        if not self._lock.acquire(timeout=self._timeout_s):
+            return "not made: an earlier run has not returned"
+        try:
+            self._requests.write(b"\n")
+            return self._reply()
+        except (OSError, EOFError):
+            if not self._stopped:
+                self._failure = ENDED
+            return ENDED
+        finally:
+            self._lock.release()
+
+    def failure(self) -> str:
+        """Return a message if the process has ended before `stop`, or else an empty string."""
+        if self._process.poll() is not None and not self._stopped:
+            self._failure = ENDED
+        return self._failure
+
+    def stop(self) -> None:
+        """Let pytest tear the fixtures down, and end every process that it started. A second call does nothing."""
+        if self._stopped:
+            return
+        self.failure()  # remembers an earlier end
+        self._stopped = True
+        try:
+            self._requests.close()
+            with suppress(subprocess.TimeoutExpired):
+                self._process.wait(repeating_plugin.TEARDOWN_S)
+        finally:
+            terminate_group(self._process.pid, timeout_s=1.0)
+            self._process.wait()
+            self._replies.close()
+            self._errors.close()
+
+    def _reply(self) -> str:
+        if not (line := self._replies.readline()):
+            raise EOFError
+        return str(json.loads(line))

@@ -1,0 +1,92 @@
+"""Evaluates the checks that a journey has returned, until the accepted work is done or makes no more progress."""
+
+from __future__ import annotations
+
+import errno
+import socket
+import time
+from collections.abc import Callable, Sequence
+from contextlib import closing
+from typing import NamedTuple
+
+from evenkeel.base.timing.waiting import map_in_threads
+from evenkeel.chaos.clients.functions.caller import Caller, describe, failure_in, is_unfinished
+
+Check = Callable[[], object]
+
+THREADS = 16
+POLL_S = 0.5
+MAX_PATIENCES = 4
+_NO_ROUTE = (errno.EHOSTUNREACH, errno.EHOSTDOWN, errno.ENETUNREACH, errno.ENETDOWN)
+
+
+class Settlement(NamedTuple):
+    """What became of the accepted work. With a `problem`, `lost` shows neither a loss nor its absence."""
+
+    accepted: int  # the calls that returned a check
+    lost: int  # of those, the ones whose check does not hold
+    problem: str
+
+
+def settle(checks: Sequence[Check], timeout_s: float, patience_s: float) -> Settlement:
+    """Retry the checks until all have held, or until none has begun to hold for `patience_s` seconds."""
+    progressed = time.monotonic()
+    deadline = progressed + (MAX_PATIENCES * patience_s or timeout_s)
+    pending = list(range(len(checks)))
+    answers: dict[int, bool] = {}  # the latest of each check
+    silence = "there was no time to call it"
+    while True:
+        # The last round begins after the patience has run out, so that no loss rests on an old answer.
+        is_last = time.monotonic() - progressed >= patience_s
+        outcomes = map_in_threads(lambda index: _evaluate(checks[index], timeout_s, deadline), pending, THREADS)
+        for index, outcome in zip(pending, outcomes, strict=True):
+            if isinstance(outcome, bool):
+                answers[index] = outcome
+            else:
+                silence = outcome or silence
+        pending = [index for index in pending if not answers.get(index)]
+        if True in outcomes:
+            progressed, is_last = time.monotonic(), False
+        if not pending or is_last or time.monotonic() >= deadline:
+            break
+        time.sleep(min(POLL_S, patience_s / MAX_PATIENCES))
+    lost, problem = sum(index in answers for index in pending), ""
+    if pending and not lost:  # the checks that hold say nothing about these
+        problem = f"{len(pending)} of {len(checks)} checks could not be evaluated ({silence})"
+    elif pending and time.monotonic() - progressed < patience_s:
+        problem = f"{len(pending)} of {len(checks)} checks did not hold yet, but the backlog was still draining"
+    return Settlement(len(checks), lost, problem)
+
+
+def _evaluate(check: Check, timeout_s: float, deadline: float) -> bool | str:
+    """Return whether a check holds, or else why it gave no answer. That is empty if it was not called."""
+    now = time.monotonic()
+    if now >= deadline:
+        return ""
+    with closing(Caller()) as caller:
+        attempt = caller.start(check)
+        if not attempt.ends_by(min(now + timeout_s, deadline)):
+            return "no response in time"
+    if attempt.error is not None:
+        return describe(attempt.error) if _is_unreachable(attempt.error) else False
+    if is_unfinished(attempt.value):  # it is true, although nothing was checked
+        return f"it returns a {type(attempt.value).__name__}, which has no outcome yet"
+    if attempt.value is None and getattr(check, "__name__", "") == "<lambda>":  # as `lambda: cache.get(key)` does
+        return "a lambda returns None, which may mean that something is missing; let it return True or False"
+    try:
+        return attempt.value is None or (not failure_in(attempt.value) and bool(attempt.value))
+    except Exception as error:  # an array has no truth value
+        return describe(error)
+
+
+def _is_unreachable(error: BaseException | None) -> bool:
+    """Return whether the network caused an error. Libraries wrap those, and a 404 or a missing file is an OSError."""
+    seen: list[BaseException] = []
+    while error is not None and error not in seen and not isinstance(error, AssertionError):
+        if isinstance(error, ConnectionError | TimeoutError | socket.gaierror):
+            return True
+        if isinstance(error, OSError) and error.errno in _NO_ROUTE:
+            return True
+        seen.append(error)
+        error = error.__cause__ or error.__context__
+    return False

@@ -1,0 +1,298 @@
+"""Sends requests to Services as real clients do, for as long as several faults take.
+
+Each request is sent on new connections, on kept-alive ones without retries, and in a session with cookies. The probe
+pods wait for `HANG_S` whatever a request's own timeout is, so that a late response differs from none.
+"""
+
+from __future__ import annotations
+
+import secrets
+import time
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from math import inf
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.timing.waiting import wait_until
+from evenkeel.chaos.clients import access
+from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.clients.prober.sample import Recording, Sample, conclusive
+from evenkeel.chaos.clients.probes import client, health, placements, routes, user_probes
+from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.clients.probes.user_probes import ProbeError
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.calls import CallHistory
+from evenkeel.chaos.safety import run_namespace, safety_session
+from evenkeel.chaos.safety.state import state_directory
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.objects.networking import Service, ServicePort
+from evenkeel.kube.objects.pod import PodTemplate
+from evenkeel.kube.rest import resource_path
+
+HANG_S = 10.0  # the longest timeout that a probe pod supports
+DEFAULT_TIMEOUT_S = 2.0
+HEALTH_INTERVAL_S = 0.25  # a database may start a process for each connection
+SESSION_INTERVAL_S = 0.5
+TRIAL_S = 1.5  # for which a request that nobody has defined must succeed before it is used
+LIFETIME_S = 3600.0  # the pods then end by themselves
+POLL_S = 0.5
+READ_TIMEOUT_S = 5.0
+KEPT_ALIVE = " (kept alive)"
+WITH_COOKIES = " (with cookies)"
+
+
+class Series(Struct, frozen=True):
+    """The calls of one request in one manner."""
+
+    target: Target
+    history: CallHistory
+
+
+def requests_for(context: ExperimentContext, profile: Profile) -> list[Target]:
+    """Return the policy's requests to the applications, and a default for each application that has none.
+
+    The default is `GET /` if its Service responds to that, which a probe pod tries. Otherwise it is a health check.
+
+    Raises:
+        ProbeError: One of the policy's requests can't be sent as it is defined.
+        ClusterError: A request to the API failed, or no probe pod starts.
+    """
+    context = replace(context, internal_routes=allowed_routes(profile))
+    defined = user_probes.from_profile(context, profile)
+    targets = [*defined.inside, *defined.outside]
+    others = [app for app in context.applications if not any(_leads_to(target, app) for target in targets)]
+    pages = {app: page for app in others if (page := _page(context, app))}
+    working = _working(context, list(pages.values()))
+    for app in others:
+        if found := [page for page in working if _leads_to(page, app)] or _health_checks(context, app)[:1]:
+            targets += found
+    return targets
+
+
+def named_request(context: ExperimentContext, profile: Profile, request: str) -> list[Target]:
+    """Return the requests to the first application with this method and path. A GET request need not be defined.
+
+    Raises:
+        ProbeError: There is none, or it does not work.
+        ClusterError: A request to the API failed, or no probe pod starts.
+    """
+    context = replace(context, internal_routes=allowed_routes(profile))
+    defined = user_probes.from_profile(context, profile)
+    if found := [each for each in (*defined.inside, *defined.outside) if each.request == request]:
+        return found
+    app = context.applications[0]
+    page = _page(context, app, request.removeprefix("GET ")) if request.startswith("GET /") else None
+    found = _working(context, [page]) if page else [t for t in _health_checks(context, app) if t.request == request]
+    if not found:
+        raise ProbeError(f"{request} to {app} does not succeed as it is; define it under `probes` in the policy")
+    return found[:1]
+
+
+def allowed_routes(profile: Profile) -> list[str]:
+    """Return the routes that the pods use. A node port leads to the same pods as the cluster IP."""
+    allowed = profile.inside_during("all")
+    return [route for route in allowed if route != routes.NODE_PORT or routes.SERVICE not in allowed]
+
+
+def is_real(target: Target) -> bool:
+    """Return whether a request shows more than that its service is reachable."""
+    return target.functional or (target.protocol == "http" and target.probe == target.request)
+
+
+def _page(context: ExperimentContext, app: Application, path: str = "/") -> Target | None:
+    """Return a GET request to the application's Service, or None if no port of it is said to speak HTTP."""
+    if not app.service:
+        return None
+    service = context.rest.get(resource_path("services", app.namespace, app.service), Service)
+    template = application.workload(context.rest, app).spec.template
+    ports = (port for port in service.spec.ports or () if _speaks_http(port, template))
+    by_route = routes.addresses(service, port, app.namespace, template) if (port := next(ports, None)) else {}
+    if not (route := next((each for each in by_route if each in context.internal_routes), "")):
+        return None
+    name = f"{app.namespace}/{app.service}"
+    target = replace(routes.DEFAULT_TARGET, name=name, kind="app", application=str(app), service=name)
+    target = replace(target, url=f"http://{by_route[route]}{path}", timeout_s=DEFAULT_TIMEOUT_S)
+    return health.classify_target(target, template, by_user=False)
+
+
+def _speaks_http(port: ServicePort, template: PodTemplate) -> bool:
+    check = health.health_check_at_port(port.target, template)
+    is_declared = "http" in (port.app_protocol, *port.name.split("-")) or port.port == 80
+    return port.protocol == "TCP" and (check.scheme == "http" if check else is_declared)
+
+
+def _leads_to(target: Target, app: Application) -> bool:
+    return target.application == str(app) and (not app.is_custom or target.service.endswith(f"/{app.service}"))
+
+
+def _health_checks(context: ExperimentContext, app: Application) -> list[Target]:
+    wanted = [route for route in context.internal_routes if route != routes.DNS]
+    targets = sorted(routes.default_targets(context.rest, [app], wanted), key=is_by_name)
+    return [replace(each, interval_s=HEALTH_INTERVAL_S, timeout_s=DEFAULT_TIMEOUT_S) for each in targets]
+
+
+def is_by_name(target: Target) -> bool:
+    """Return whether a request goes to a headless Service, whose addresses the cluster's DNS may cache."""
+    return (urlsplit(target.url).hostname or "").endswith(".svc")
+
+
+def _working(context: ExperimentContext, guesses: Sequence[Target]) -> list[Target]:
+    """Return those that succeed now. From then on, a redirect in place of a page is a failure."""
+    if not guesses:
+        return []
+    with sending(context, guesses) as sender:
+        until = time.monotonic() + TRIAL_S
+        wait_until(lambda: all(each.history.is_complete(until) for each in sender.series()), TRIAL_S + HANG_S + 1)
+        tried = sender.series()
+    working = []
+    for guess, series in zip(guesses, tried, strict=True):
+        calls = [call for call in series.history.calls if isinstance(call, Sample)]
+        if calls and all(call.ok for call in calls):
+            statuses = [call.status // 100 * 100 for call in calls]
+            timeout_s = min(HANG_S, max(guess.timeout_s, 4 * max(call.duration_s for call in calls)))
+            working.append(replace(guess, good_status=(min(statuses), max(statuses) + 99), timeout_s=timeout_s))
+    return working
+
+
+def as_real_clients(targets: Sequence[Target]) -> list[Target]:
+    """Return each request in each manner, named by its Service and path. Together they have about its rate."""
+    named: dict[str, Target] = {}
+    for target in targets:
+        name = f"{target.request} to {target.service}"
+        name += f" #{sum(each.startswith(name) for each in named) + 1}" if name in named else ""
+        named[name] = replace(target, name=name)
+    return [variant for target in named.values() for variant in _manners(target)]
+
+
+def _manners(target: Target) -> Iterator[Target]:
+    if target.protocol != "http" or not is_real(target):
+        yield target
+        return
+    halved = replace(target, interval_s=2 * target.interval_s)
+    yield halved
+    yield replace(halved, name=target.name + KEPT_ALIVE, reuse=True)
+    if not target.outside:
+        interval_s = max(halved.interval_s, SESSION_INTERVAL_S)
+        yield replace(target, name=target.name + WITH_COOKIES, cookies=True, interval_s=interval_s)
+
+
+class Sender:
+    """The probe pods, and the prober on this machine, that send some requests. `sending` yields it."""
+
+    def __init__(self, targets: Sequence[Target], pods: Sequence[Client], prober: Prober | None) -> None:
+        self.started = time.monotonic()
+        self.nodes = {pod.node for pod in pods}
+        self._targets = targets
+        self._pods = pods
+        self._prober = prober
+
+    def series(self) -> list[Series]:
+        """Return what each request has experienced so far, in the order of the targets."""
+        recordings: list[tuple[Recording, float]] = []
+        for pod in self._pods:
+            end = pod.last_line_at  # read first: a later line must not make a sample seem overdue
+            recordings.append((pod.recording(), end))
+        if self._prober is not None:
+            end = time.monotonic() - 2 * inside.INTERVAL_S
+            recordings.append((self._prober.recording(), end))
+        samples = {name: (each, end) for recording, end in recordings for name, each in recording.samples.items()}
+        return [Series(each, _history(each, *samples[each.name], self.started)) for each in self._targets]
+
+    def forget(self, before: float) -> None:
+        """Free the pods' samples that had ended by that monotonic time."""
+        self.started = max(self.started, before)
+        for pod in self._pods:
+            pod.forget(before - HANG_S)  # or those that started earlier would seem to be missing
+
+
+def _history(target: Target, samples: Sequence[Sample], end: float, start: float) -> CallHistory:
+    """A probe without a sample is in flight until it would have timed out. After that, its sample was lost."""
+    late = f"no response within {target.timeout_s:g} s"
+    calls = [
+        replace(each, error=late) if each.ok and each.duration_s > target.timeout_s else each
+        for each in conclusive(samples)
+    ]
+    known = {each.seq: each for each in samples}
+    first_due = samples[0].scheduled - samples[0].seq * target.interval_s if samples else start
+    numbers = range(
+        max(0, round((start - first_due) / target.interval_s)), int((end - first_due) / target.interval_s) + 1
+    )
+    missing = [first_due + seq * target.interval_s for seq in numbers if seq not in known]
+    in_flight = [due for due in missing if due > end - HANG_S - 1]
+    unknown = [each.scheduled for each in samples if not each.outcome.conclusive] + missing[: -len(in_flight) or None]
+    return CallHistory(calls, start, end, in_flight, _periods(sorted(unknown), target.interval_s))
+
+
+def _periods(times: Sequence[float], interval_s: float) -> list[tuple[float, float]]:
+    periods: list[tuple[float, float]] = []
+    for at in times:
+        start = periods.pop()[0] if periods and at - periods[-1][1] < interval_s / 2 else at
+        periods.append((start, at + interval_s))
+    return periods
+
+
+@contextmanager
+def sending(context: ExperimentContext, targets: Sequence[Target], avoided: Collection[str] = ()) -> Iterator[Sender]:
+    """Send these requests during a `with` statement, from nodes that are not `avoided`. Blocks may come and go in it.
+
+    Raises:
+        ClusterError: No probe pod starts.
+        GuardError, JournalError, StateError, LeaseBusyError: As for any change of the cluster.
+        ArtifactError, ProberError: A prober can't be built or started.
+    """
+    patient = [replace(target, timeout_s=HANG_S) for target in targets]
+    from_pods = [target for target in patient if not target.outside]
+    run = f"requests-{secrets.token_hex(3)}"
+    with ExitStack() as stack:
+        if from_pods:
+            session = safety_session.for_cluster(context.cluster)
+            session.acquire_lease(context.rest)
+            stack.enter_context(session.holding(client.removals(context.cluster, run, from_pods)))
+            session.guard.check()
+        parts = [from_pods[at : at + inside.MAX_TARGETS] for at in range(0, len(from_pods), inside.MAX_TARGETS)]
+        pods = [stack.enter_context(_pod(context, run, part, avoided)) for part in parts]
+        from_here = [target for target in patient if target.outside]
+        yield Sender(targets, pods, stack.enter_context(_prober(context, run, from_here)) if from_here else None)
+
+
+@contextmanager
+def _pod(context: ExperimentContext, run: str, targets: Sequence[Target], avoided: Collection[str]) -> Iterator[Client]:
+    problems = []
+    for placement in placements.candidates(context, avoided):
+        pod = Client(context.rest, run, placement, targets, Path())
+        pod.create_pod(LIFETIME_S)
+        if not (problem := pod.wait_until_running()):
+            break
+        problems.append(f"on {pod.node} it is {problem}")
+        pod.delete()
+    else:
+        advice = client.PROBE_POD_ADVICE.format(run_namespace.namespace(context.cluster))
+        raise ClusterError(f"no probe pod starts: {'; '.join(problems) or 'no node can run one'}. To go on, {advice}")
+    pod.start(POLL_S, READ_TIMEOUT_S)
+    try:
+        if not wait_until(lambda: pod.last_line_at > -inf, client.START_TIMEOUT_S):
+            raise ClusterError(f"the log of the probe pod on {pod.node} can't be read: {pod.log_problem or 'empty'}")
+        yield pod
+    finally:
+        pod.stop()
+
+
+@contextmanager
+def _prober(context: ExperimentContext, run: str, targets: list[Target]) -> Iterator[Prober]:
+    file = state_directory() / "samples" / f"{run}.samples"
+    config = Config(targets=targets, samples=str(file), api=access.endpoint(context), max_duration_s=LIFETIME_S)
+    try:
+        with Prober(config) as prober:
+            access.refresh_credentials(context, prober)
+            yield prober
+    finally:
+        file.unlink(missing_ok=True)

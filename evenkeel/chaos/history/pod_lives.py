@@ -1,0 +1,101 @@
+"""Records when each pod started, served, restarted and stopped, so that failed requests can be joined with that."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from math import inf
+
+from evenkeel.chaos.history.cluster_history import History, Seen
+from evenkeel.kube.objects.base import Model, Object, default_instance
+from evenkeel.kube.objects.pod import LabelSelector, Pod
+from evenkeel.kube.rest import Rest, RestError, resource_path
+
+
+@dataclass
+class PodLife:
+    """What was seen of one pod. Times are seconds on the monotonic clock, and infinite for what has not happened."""
+
+    name: str
+    uid: str = ""
+    services: tuple[str, ...] = ()
+    has_readiness_probe: bool = True
+    created: float = -inf  # for a pod from before the observation
+    ready: list[float] = field(default_factory=list)  # each time that it became Ready
+    unready: list[float] = field(default_factory=list)  # each time that it stopped being so, before its deletion
+    restarts: list[float] = field(default_factory=list)
+    exit_code: int = 0  # of the container that restarted last
+    deleted: float = inf
+    exited: float = inf  # the kubelet reports this a second or two late
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether it is Ready now."""
+        return len(self.ready) > len(self.unready) and self.deleted == inf
+
+
+class PodLives(History):
+    """A history that also has the life of each pod. A `Follower` keeps it up to date."""
+
+    def __init__(self, selectors: Mapping[str, LabelSelector | None]) -> None:
+        super().__init__(selectors)
+        self.lives: dict[str, PodLife] = {}
+        self._restarts: dict[str, int] = {}
+
+    def update_pod(self, pod: Pod, seen: Seen, *, initial: bool = False) -> None:
+        uid = pod.metadata.uid
+        if uid not in self.lives and (services := self.services_of(pod)) and not pod.finished:
+            is_probed = any(container.readiness_probe for container in pod.spec.containers or ())
+            self.lives[uid] = PodLife(pod.name, uid, services, is_probed, -inf if initial else seen.at)
+        if life := self.lives.get(uid):
+            self._update(life, pod, -inf if initial else seen.at)
+        super().update_pod(pod, seen, initial=initial)
+
+    def remove_pod(self, uid: str, seen: Seen) -> None:
+        if life := self.lives.get(uid):
+            life.deleted, life.exited = min(life.deleted, seen.at), min(life.exited, seen.at)
+        super().remove_pod(uid, seen)
+
+    def _update(self, life: PodLife, pod: Pod, at: float) -> None:
+        containers = pod.status.container_statuses or ()
+        if pod.metadata.deletion_timestamp:
+            life.deleted = min(life.deleted, at)
+            if all(each.state.terminated for each in containers):
+                life.exited = min(life.exited, at)
+            return
+        if pod.ready != life.is_ready:
+            (life.ready if pod.ready else life.unready).append(at)
+        statuses = [*containers, *(pod.status.init_container_statuses or ())]
+        restarts = sum(each.restart_count for each in statuses)
+        if restarts > self._restarts.get(life.uid, 0):
+            life.restarts.append(at)
+            life.exit_code = max(
+                (last.exit_code for each in statuses if (last := each.last_state.terminated)), default=0
+            )
+        self._restarts[life.uid] = restarts
+
+
+class _Subject(Model):
+    uid: str = ""
+
+
+class _Event(Object):
+    involved_object: _Subject = default_instance(_Subject)
+    message: str = ""
+    count: int = 1
+
+
+def liveness_kills(rest: Rest, namespace: str) -> Counter[str]:
+    """Return how often a liveness probe has killed a container, by the pod's UID. It is empty if that can't be read.
+
+    Only the kubelet's event tells such a restart from a crash.
+    """
+    kills: Counter[str] = Counter()
+    try:
+        events = rest.items(resource_path("events", namespace), _Event, {"fieldSelector": "reason=Killing"})
+    except RestError:
+        return kills
+    for event in events:
+        kills[event.involved_object.uid] += event.count if "liveness probe" in event.message else 0
+    return kills

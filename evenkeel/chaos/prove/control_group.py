@@ -1,0 +1,67 @@
+"""Judges a fault by what it did not touch: services that slow down anyway show that the cluster was overloaded."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from evenkeel.base.result.plan import Weakness, WeaknessKind
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.prove import causes
+from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.trial import Requests, Sighting, Trial, outcome
+
+MAX_CPU_WAIT = 0.9  # three rollouts at once on two cores reach 0.8
+MAX_GAP_S = 1.0  # in which a prober sent nothing
+SLOW_S = 1.0
+SLOWDOWN = 3  # compared with the slowest response before the fault
+MIN_BYSTANDER_FAILURES = 5
+
+
+def members(trial: Trial, application: Application) -> list[Requests]:
+    """Return the requests that the fault should not affect. Those to the cluster's DNS have no service."""
+    affected = application.affected(trial.fault)
+    probed = [each for each in trial.requests if not each.is_users and each.service not in affected]
+    return [each for each in probed if each.service or not trial.fault.hits_nodes]
+
+
+def overload(trial: Trial, application: Application) -> str:
+    """Return the evidence that the cluster was overloaded during the fault, or an empty string."""
+    if trial.cpu_wait > MAX_CPU_WAIT:
+        return f"processes waited for a CPU {trial.cpu_wait:.0%} of the time"
+    group = members(trial, application)
+    slow = {each.service or each.name for each in group if _has_slowed_down(trial, each)}
+    # One slow service among several may have a dependency that nobody knows of.
+    if (slow and 2 * len(slow) > len({each.service or each.name for each in group})) or len(slow) > 2:
+        return f"{join_truncated(sorted(slow))} slowed down without being touched"
+    return ""
+
+
+def _has_slowed_down(trial: Trial, requests: Requests) -> bool:
+    before = [call.duration_s for call in requests.history.calls if call.ok and call.end < trial.injected]
+    slow_s = max(SLOW_S, SLOWDOWN * max(before, default=0.0))
+    return sum(call.duration_s > slow_s or outcome(call) is Outcome.TIMEOUT for call in trial.calls(requests)) > 1
+
+
+def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
+    """Yield a hidden dependency for each service that failed with the fault, although it is not known to need it."""
+    fault = trial.fault
+    failed = {
+        each.service: each
+        for each in reversed(members(trial, application))
+        if each.service and len(trial.failures(each)) >= MIN_BYSTANDER_FAILURES
+    }
+    for service, requests in failed.items() if not fault.hits_nodes else ():
+        if not (application.needs(service, with_soft=True) - {service}).isdisjoint(failed):
+            continue
+        evidence = causes.summary(requests, trial.failures(requests), trial.calls(requests))
+        for target in fault.targets:
+            [origin] = application.origins(fault, target)
+            workload = application.services[service].row.workloads[0]
+            yield Sighting(
+                weakness=Weakness(WeaknessKind.HIDDEN_DEPENDENCY, service, origin, evidence, workload),
+                subject=fault.subject_for(target, origin),
+                requests=requests,
+                is_faint=True,
+                is_ambiguous=len(fault.targets) > 1,
+            )

@@ -1,0 +1,54 @@
+"""Decides whether a fault that showed no weakness has tested its subject at all."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
+from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.chaos.prove import control_group
+from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.trial import Trial
+from evenkeel.chaos.result import FAIL, PASS, Result
+
+UNUSED = "no request makes that call; add one that does under `probes` in the policy"
+UNSEEN = "only its pods and health checks were watched; add a request under `probes` in the policy, or a journey"
+
+
+def omission(
+    application: Application, trial: Trial, subject: Subject, result: Result, doubts: Sequence[str]
+) -> Untested | None:
+    """Return why the absence of a weakness says nothing about the subject, if that is so."""
+    callers = application.callers_of(subject.service)
+    relevant = [each for each in trial.requests if each.is_users or each.service in callers]
+    is_defined = any(each.is_users or (each.target and each.target.functional) for each in relevant)
+    if trial.fault.target_of(subject) in trial.unused:
+        return Untested(subject, Omission.NOT_MEASURED if is_defined else Omission.UNSUPPORTED, UNUSED)
+    reasons = [bare_reason(result)] if result.verdict not in (PASS, FAIL) else []
+    reasons += [
+        f"requests to {each or 'the application'} failed before the fault"
+        for each in sorted(trial.unsteady)
+        if each in ("", *callers)
+    ]
+    broken = {each for service in trial.restarted for each in application.callers_of(service)}
+    gaps = [each for each in relevant if each.service not in broken and trial.gap_s(each) > control_group.MAX_GAP_S]
+    reasons += [f"{each.name} was not measured throughout the fault" for each in gaps if not trial.fault.hits_nodes]
+    reasons += [
+        f"the checks of {name} could not run: {each.problem}" for name, each in trial.work.items() if each.problem
+    ]
+    reasons += [
+        f"{each.name} still failed at the end, and no service did"
+        for each in relevant
+        if each.is_users and each.is_failing and not trial.failing
+    ]
+    reasons += [
+        f"{name} lost accepted work, and this fault can't show where"
+        for name, each in trial.work.items()
+        if each.lost and (trial.fault.hits_nodes or subject.stage is Stage.AWAY_AT_START)
+    ]
+    reasons += filter(None, doubts if subject.stage or application.services[subject.service].app.service else ())
+    if reasons:
+        return Untested(subject, Omission.NOT_MEASURED, reasons[0])
+    is_seen = any(each.is_real for each in relevant) or (subject.scenario is not None and bool(relevant))
+    has_own_probes = bool(result.targets) and trial.fault.hits_nodes
+    return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)

@@ -1,0 +1,65 @@
+"""Notices a service that breaks only some time after a fault, while the run has gone on to other services."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
+from evenkeel.chaos.prove.durations import WATCH_S
+from evenkeel.chaos.prove.execution import CURE_TIMEOUT_S, Executor
+from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.trial import Sighting, Trial
+
+LAST_WATCH_S = 20.0  # after the last fault, which no other follows
+
+
+class _Disturbance(NamedTuple):
+    subject: Subject
+    experiment: int
+    healthy: float
+
+
+class LateDamage:
+    """Remembers the latest fault that disturbed each service. Its repetition is watched for as long as it took."""
+
+    def __init__(self, executor: Executor) -> None:
+        self._executor = executor
+        self._latest: dict[str, _Disturbance] = {}
+
+    def note(self, application: Application, trial: Trial, experiment: int) -> None:
+        """Remember a fault, by its index among the experiments."""
+        for target in trial.fault.targets:
+            for service in application.affected(trial.fault, target):
+                subject = trial.fault.subject_for(target, service)
+                self._latest[service] = _Disturbance(subject, experiment, trial.healthy)
+
+    def sightings(self, application: Application) -> Iterator[Sighting]:
+        """Restart the services that had recovered and keep failing now, and yield a weakness for each."""
+        traffic = self._executor.traffic
+        if not (failing := traffic.failing() - self._executor.broken):
+            return
+        traffic.wait_until_steady(failing, CURE_TIMEOUT_S)
+        requests = {each.service: each for each in traffic.requests() if each.service in failing and each.is_failing}
+        for service, has_helped in self._executor.restart(application, requests).items():
+            if service not in self._latest:
+                continue  # it has failed as a bystander of the latest fault
+            subject, experiment, healthy = self._latest[service]
+            first = next(call for call in requests[service].history.calls if call.error)
+            after_s = max(0.0, first.start - healthy)
+            dependency = subject.dependency or (subject.service if subject.service != service else "")
+            is_stuck = has_helped and bool(dependency)
+            yield Sighting(
+                weakness=Weakness(
+                    WeaknessKind.NO_RECOVERY if is_stuck else WeaknessKind.FAILED_REQUESTS,
+                    service,
+                    dependency if is_stuck else "",
+                    f"{requests[service].label} began to fail ({first.error}) {after_s:.0f} s after the fault was over",
+                    application.services[service].row.workloads[0],
+                    experiments=[experiment],
+                ),
+                subject=subject,
+                requests=requests[service],
+                lasts=True,
+                watch_s=after_s + WATCH_S,
+            )

@@ -1,0 +1,160 @@
+"""Writes, for a weakness, a short pytest file that uses only the public API and fails until the weakness is fixed."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+from pathlib import Path
+from textwrap import fill, indent
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Stage, Weakness
+from evenkeel.base.result.plan import WeaknessKind as Kind
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.prove import causes, durations, execution, experiments
+from evenkeel.chaos.prove.model import Application, Service
+from evenkeel.chaos.prove.trial import Sighting
+from evenkeel.report.plan import describe_weakness, remedy
+
+FOLDER = "tests"
+WIDTH = 100
+_TEMPLATE = '''\
+"""{description}
+
+    {command}
+"""
+
+{imports}
+
+
+def {name}(chaos: Chaos) -> None:
+{body}
+'''
+
+
+def file_name(weakness: Weakness) -> str:
+    """Return the path of the weakness' test within a run's directory."""
+    return f"{FOLDER}/{_name(weakness)}.py"
+
+
+def _name(weakness: Weakness) -> str:
+    names = [each.rpartition("/")[2] for each in (weakness.service, weakness.kind, weakness.dependency) if each]
+    return re.sub(r"\W", "_", "_".join(["test", *names]), flags=re.ASCII)
+
+
+def pytest_command(settings: Settings, path: str) -> str:
+    """Return the command that runs the tests at `path` on the run's cluster."""
+    options = {name: getattr(settings, name) for name in ("cluster", "kubeconfig", "context", "namespace", "policy")}
+    given = [f"--{name}={value}" for name, value in options.items() if value and value != getattr(Settings(), name)]
+    consent = ["--allow-disruption", *(["--accept-outage"] if settings.accept_outage else [])]
+    return shlex.join(["pytest", "-p", "evenkeel.testing", path, *given, *consent])
+
+
+def source(application: Application, sighting: Sighting, settings: Settings) -> str:
+    """Return the content of the test file."""
+    weakness = sighting.weakness
+    body = "\n".join(_body(application, sighting, settings))
+    imports = "import time\n\n" if "time.sleep(" in body else ""
+    imports += "from evenkeel.testing import Chaos" + (", eventually" if "eventually(" in body else "")
+    paragraphs = (describe_weakness(weakness), f"Measured: {weakness.evidence}. {remedy(weakness)}")
+    return _TEMPLATE.format(
+        description="\n\n".join(fill(_in_docstring(each), WIDTH, break_on_hyphens=False) for each in paragraphs),
+        command=_in_docstring(pytest_command(settings, f"{_name(weakness)}.py")),
+        imports=imports,
+        name=_name(weakness),
+        body=indent(body, "    "),
+    )
+
+
+def _in_docstring(text: str) -> str:
+    """An application's errors are untrusted, and must not become code."""
+    return re.sub(r"[^ -~]", " ", text).replace("\\", "/").replace('"', "'")
+
+
+def _call(function: str, *values: object, **named: object) -> str:
+    arguments = [*map(json.dumps, values), *(f"{name}={json.dumps(value)}" for name, value in named.items() if value)]
+    return f"chaos.{function}({', '.join(arguments)})"
+
+
+def _block(header: str, lines: list[str]) -> list[str]:
+    return [f"with {header}:", *(f"    {line}" for line in lines)]
+
+
+def _app(service: Service) -> str:
+    app = service.app
+    return (
+        f"service/{service.row.name}"
+        if app.is_custom and app.service
+        else f"{app.kind.lower()}/{app.namespace}/{app.name}"
+    )
+
+
+def _body(application: Application, sighting: Sighting, settings: Settings) -> list[str]:
+    within, after = _assertions(application, sighting)
+    lines = _fault(application, sighting, within)
+    lines += [f"time.sleep({sighting.watch_s:.0f})  # the damage shows late"] if sighting.watch_s else []
+    lines += after
+    requests = sighting.requests
+    service = application.services[sighting.subject.service]
+    if sighting.subject.stage is Stage.SLOW and service.app.service:
+        lines = _block(_call("probe", service.row.name), lines)
+        lines[0] += "  # twice the load"
+    if requests is None and sighting.subject.stage in (Stage.SILENT, Stage.SLOW) and service.app.service:
+        return _block(_call("probe", service.row.name), lines)
+    if requests is None:
+        return lines
+    if requests.target is not None:
+        client = _call("probe", requests.target.service, requests.target.request)
+    elif requests.journey:
+        client = _call("journey", str(Path(requests.journey).absolute()))
+    else:
+        locustfile = Path(settings.locustfile or settings.load_profile().traffic.locustfile)
+        client = _call("locust", str(locustfile.absolute()))  # the test would look beside its own file
+    return _block(f"{client} as client", lines)
+
+
+def _fault(application: Application, sighting: Sighting, within: list[str]) -> list[str]:
+    subject = sighting.subject
+    name, target = experiments.FAULTS[subject.kind]
+    service = application.services[subject.service]
+    if subject.kind in (Stage.SILENT, Stage.SLOW):
+        edge = f"{_app(service)}={application.call(subject).reference.removeprefix('Service ')}"
+        hold = f"time.sleep({durations.hold_s(service):.0f})"
+        return _block(f"{_call('fault', name, edges=[edge], target=target)} as fault", [hold, *within])
+    hit = application.services[subject.dependency] if subject.kind is Stage.GONE else service
+    fault = f"{_call('fault', name, app=_app(hit), target=target)} as fault"
+    if subject.kind is not Stage.AWAY_AT_START:
+        return _block(fault, within or ["fault.wait_for_recovery()"])
+    patched = f"service/{application.call(subject).reference.removeprefix('Service ')}"
+    away = _call("patched", patched, experiments.NO_ENDPOINTS, app=_app(application.services[subject.dependency]))
+    wait_s = durations.start_timeout_s(service)
+    restart = _block(fault, within or [f"time.sleep({wait_s:.0f})", "fault.stop()"])
+    return _block(away, [f"time.sleep({execution.DNS_CACHE_S:.0f})  # until no resolver has its addresses", *restart])
+
+
+def _assertions(application: Application, sighting: Sighting) -> tuple[list[str], list[str]]:
+    """Return the lines within the fault's block, and those after it."""
+    kind, subject = sighting.weakness.kind, sighting.subject
+    service = application.services[sighting.weakness.service]
+    recovers = f"eventually(client.succeeding, within_s={durations.RESPOND_WITHIN_S:.0f})"
+    if sighting.lasts:
+        return [], [recovers] if sighting.requests else []  # the block itself waits for Ready pods
+    if kind is Kind.WORK_LOST:
+        return [], ["assert client.lost == 0"]
+    if kind in (Kind.COUPLED_LIVENESS, Kind.RESTARTS):
+        return [], ["assert fault.restarts == 0"]
+    if kind is Kind.COUPLED_START:
+        return [f"fault.wait_for_recovery(within_s={durations.start_timeout_s(service):.0f})"], []
+    if kind is Kind.COUPLED_READINESS:
+        return ["assert client.succeeding()"], []
+    if kind in (Kind.STATE_LOST, Kind.MISSING_TIMEOUT):
+        return [], [recovers, f"assert {json.dumps(sighting.error)} not in client.errors"]
+    if kind is Kind.LIMIT_EXCEEDED:
+        if sighting.requests is None:
+            return [], []
+        return ["fault.wait_for_recovery()", recovers], [f"assert client.max_outage_s <= {sighting.limit_s:g}"]
+    if kind is Kind.READY_TOO_EARLY and (subject.scenario is Scenario.POD or service.replicas < 2):
+        waits = ["fault.wait_for_recovery(within_s=300)", f"time.sleep({causes.PROPAGATION_S:.0f})"]
+        return [*waits, "assert client.succeeding()"], []
+    return [], [recovers, "assert client.failed == 0"]

@@ -1,0 +1,37 @@
+"""Tells from a silent dependency whether it is hard or soft, for the file that audits read."""
+
+from __future__ import annotations
+
+from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery, Response
+from evenkeel.chaos.prove import causes
+from evenkeel.chaos.prove.model import Application, Call
+from evenkeel.chaos.prove.trial import Trial
+
+
+def measure(application: Application, trial: Trial, call: Call) -> DependencyOutcome | None:
+    """Return whether the caller needs its dependency. Only the user's own requests can show that it does not."""
+    defined = [each for each in trial.of([call.caller]) if each.target is not None and each.target.functional]
+    recovers = Recovery.NO if call.caller in trial.restarted else Recovery.UNKNOWN
+    sent = [(each, each.started_between(trial.in_place, trial.lifted)) for each in (*defined, *trial.of([""]))]
+    if requests := causes.hanging(trial, call.caller) or causes.needing(trial, call.caller):
+        if requests.is_users and len(trial.fault.targets) > 1:
+            return None
+        response = Response.HANGS if causes.hanging(trial, call.caller) else Response.FAILS
+        evidence = causes.summary(requests, trial.failures(requests), trial.calls(requests))
+        recovers = recovers if call.caller in trial.failing else Recovery.YES
+    elif defined and all(calls and all(each.ok for each in calls) for _, calls in sent):
+        if any(pod.created > trial.injected for pod in trial.pods_of(call.caller)):
+            return None  # a new pod has no filter
+        response, evidence = Response.UNAFFECTED, f"all {sum(len(calls) for _, calls in sent)} requests succeeded"
+    else:
+        return None
+    service = application.services[call.caller]
+    return DependencyOutcome(
+        caller=service.row.workloads[0],
+        dependency=call.reference,
+        response=response,
+        recovers=recovers,
+        evidence=evidence,
+        probes=sorted({each.target.request for each in trial.of([call.caller]) if each.target is not None}),
+        workload_digest=service.digest,
+    )

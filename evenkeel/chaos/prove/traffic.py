@@ -1,0 +1,173 @@
+"""The clients that run from the first fault to the last, and the record of the application's pods."""
+
+from __future__ import annotations
+
+import copy
+import time
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+
+from msgspec.structs import replace
+
+from evenkeel.base import progress
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.clients.functions.journeys import Journey, Settlement
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.probes import placements, routes, service_requests
+from evenkeel.chaos.clients.probes.service_requests import LIFETIME_S, Sender
+from evenkeel.chaos.clients.traffic import locustfile
+from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
+from evenkeel.chaos.context import application as workloads
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.history.calls import by_name
+from evenkeel.chaos.history.follower import Follower
+from evenkeel.chaos.history.pod_lives import PodLife, PodLives
+from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.trial import Requests
+from evenkeel.kube.rest import Rest
+
+POLL_S = 0.5
+MAX_LAG_S = 5.0  # a probe pod whose log is older is replaced
+DNS = replace(routes.DNS_TARGET, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
+
+
+class Traffic:
+    """Requests to every service, and the policy's journeys. Nothing is sent before `start`, or after `close`."""
+
+    def __init__(self, settings: Settings, application: Application) -> None:
+        cluster = settings.open_cluster()
+        self._settings = settings
+        self._profile = settings.load_profile()
+        self._services = {name: each for name, each in application.services.items() if not each.unsupported_reason}
+        self._rows = {alias: name for name, service in self._services.items() for alias in service.aliases}
+        probed = [service.app for service in self._services.values() if service.app.service]
+        self.context = ExperimentContext(cluster, Rest.for_cluster(cluster), probed)
+        self.targets: Sequence[Target] = ()
+        self._journeys = [Journey(reference) for reference in self._profile.journeys]
+        self._locust: UserTraffic | None = None
+        self._stack = ExitStack()
+        self._sending = self._stack.enter_context(ExitStack())
+        self._sender: Sender | None = None
+        self._sender_started = self._started = self._settled = time.monotonic()
+        self._sent: Counter[str] = Counter()
+        self._failed: Counter[str] = Counter()
+
+    def start(self) -> None:
+        """Begin to follow the pods, to send requests and to run the journeys.
+
+        Raises:
+            ProbeError, JourneyError: The policy has a request or a journey that can't be used.
+            ClusterError: A request to the API failed, or no probe pod starts.
+        """
+        rest = self.context.rest
+        selectors = {name: workloads.workload(rest, each.app).spec.selector for name, each in self._services.items()}
+        self._lives = PodLives(selectors)
+        self._follower = Follower(rest, self._lives, nodes=False)
+        self._stack.callback(self._follower.stop)
+        self._follower.start()
+        for journey in self._journeys:
+            self._stack.callback(journey.stop)
+            journey.start()
+        progress.report("starting the clients")
+        self.targets = service_requests.as_real_clients(service_requests.requests_for(self.context, self._profile))
+        self.keep_sending()
+
+    def close(self) -> None:
+        """Stop all clients, and remove their pods."""
+        self._stack.close()
+
+    def keep_sending(self, avoided: Collection[str] = ()) -> None:
+        """Replace the probe pods if they are old, silent, or on an `avoided` node. Without another, none runs."""
+        now = time.monotonic()
+        targets = [*self.targets, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
+        if self._sender is not None and self._sender.nodes.isdisjoint(avoided):
+            is_current = sum(each.history.end > now - MAX_LAG_S for each in self._sender.series()) == len(targets)
+            if is_current and now < self._sender_started + LIFETIME_S / 2:
+                return
+        self._sender = None
+        self._sending.close()
+        if not placements.candidates(self.context, avoided):
+            targets = [target for target in targets if target.outside]
+        self._sender = self._sending.enter_context(service_requests.sending(self.context, targets, avoided))
+        self._sender_started = now
+
+    @contextmanager
+    def doubled(self, services: Collection[str]) -> Iterator[None]:
+        """Send twice as many real requests to these services during a `with` statement. The others are not read."""
+        real = [
+            each for each in self.targets if service_requests.is_real(each) and self._rows[each.service] in services
+        ]
+        with service_requests.sending(self.context, real):
+            yield
+
+    @contextmanager
+    def with_locust(self) -> Iterator[None]:
+        """Run the user's locustfile, if there is one, during a `with` statement. Raises `LocustfileError`."""
+        with ExitStack() as stack:
+            if configured := locustfile.configured(self._settings, self._profile):
+                users = UserTraffic(configured, locustfile.default_host(self._settings), limit_s=None)
+                stack.callback(users.stop)
+                users.wait_for_baseline()
+                self._locust = users
+                stack.callback(setattr, self, "_locust", None)
+            yield
+
+    def requests(self) -> list[Requests]:
+        """Return what each client has experienced since `forget`."""
+        found = [
+            Requests(each.target.name, each.history, self._rows.get(each.target.service, ""), each.target)
+            for each in (self._sender.series() if self._sender else ())
+        ]
+        found += [Requests(each.name, each.history(self._started), journey=each.reference) for each in self._journeys]
+        if self._locust is not None:
+            history = self._locust.history(self._started)
+            found += [Requests(name, replace(history, calls=calls)) for name, calls in by_name(history.calls).items()]
+        return found
+
+    def pods(self) -> list[PodLife]:
+        """Return the lives of the application's pods so far."""
+        with self._follower.lock:
+            return copy.deepcopy(list(self._lives.lives.values()))
+
+    def unready(self) -> set[str]:
+        """Return the services that have a pod which is neither Ready nor terminating."""
+        waiting = (pod for pod in self.pods() if not pod.is_ready and pod.deleted > time.monotonic())
+        return {service for pod in waiting for service in pod.services}
+
+    def wait_until_steady(self, services: Collection[str], timeout_s: float, *, since: float = 0.0) -> None:
+        """Wait until the services are Ready, their requests succeed, and all calls from before `since` have ended.
+
+        The empty name stands for the clients that have no service.
+        """
+        for _ in attempts(timeout_s, POLL_S):
+            watched = [each for each in self.requests() if each.service in services]
+            is_steady = all(each.is_steady and each.history.is_complete(since) for each in watched)
+            if is_steady and self.unready().isdisjoint(services):
+                return
+
+    def failing(self) -> set[str]:
+        """Return the services whose requests keep failing, or that have an unready pod."""
+        return {each.service for each in self.requests() if each.service and each.is_failing} | self.unready()
+
+    def settle(self, until: float) -> dict[str, Settlement]:
+        """Check the work that each journey had accepted by that time, and has not been checked."""
+        since, self._settled = self._settled, until
+        return {journey.name: journey.settle(until, since=since) for journey in self._journeys}
+
+    def add_undisturbed(self, requests: Requests, start: float, end: float) -> None:
+        """Count a client's calls in a period in which no fault should have affected it."""
+        calls = requests.started_between(start, end)
+        self._sent[requests.name] += len(calls)
+        self._failed[requests.name] += sum(not call.ok for call in calls)
+
+    @property
+    def noise(self) -> dict[str, float]:
+        """The share of each client's calls that has failed without a fault."""
+        return {name: failed / self._sent[name] for name, failed in self._failed.items() if failed}
+
+    def forget(self, before: float) -> None:
+        """Free what had ended before that monotonic time."""
+        if self._sender is not None:
+            self._sender.forget(before)

@@ -1,0 +1,151 @@
+"""All that was recorded around one fault. Causes are pure functions of it. Times are on the monotonic clock."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+from math import inf
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Subject, Weakness
+from evenkeel.chaos.clients.functions.journeys import Settlement
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.probes import service_requests
+from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.pod_lives import PodLife
+from evenkeel.chaos.prove.model import PlannedFault
+
+STEADY_S = 3.0  # for which requests must succeed
+MIN_CALLS = 3  # fewer show nothing that lasts
+NOISE_FACTOR = 3  # by which failures must exceed those that a client has without any fault
+
+
+@dataclass(frozen=True)
+class Requests:
+    """The calls of one client: a request in one manner, a journey, or a request of the locustfile."""
+
+    name: str
+    history: CallHistory
+    service: str = ""  # its row in the failure matrix; a journey or a locustfile may reach any
+    target: Target | None = None
+    journey: str = ""  # PATH::NAME
+
+    @property
+    def is_users(self) -> bool:
+        """Whether the user's own code makes the calls."""
+        return self.target is None
+
+    @property
+    def is_real(self) -> bool:
+        """Whether they show more than that a service is reachable."""
+        return self.target is None or service_requests.is_real(self.target)
+
+    @property
+    def is_stateless(self) -> bool:
+        """Whether each call is known to be independent of the earlier ones."""
+        return self.target is not None and not (self.target.reuse or self.target.cookies)
+
+    @property
+    def label(self) -> str:
+        """The name for a sentence that already names the service."""
+        return self.name if self.target is None else self.name.replace(f" to {self.target.service}", "")
+
+    def started_between(self, start: float, end: float) -> list[Call]:
+        """Return the calls that began in that period."""
+        return [call for call in self.history.calls if start <= call.start <= end]
+
+    def _latest(self, seconds: float) -> list[Call]:
+        calls = sorted(self.history.calls, key=lambda call: call.end)
+        recent = [call for call in calls if call.end > self.history.end - seconds]
+        return max(recent, calls[-MIN_CALLS:], key=len)
+
+    @property
+    def is_steady(self) -> bool:
+        """Whether the latest calls have succeeded, and none is overdue."""
+        history, latest = self.history, self._latest(STEADY_S)
+        timeout_s = service_requests.HANG_S if self.target is None else self.target.timeout_s
+        is_overdue = any(start < history.end - timeout_s for start in history.in_flight)
+        return bool(latest) and all(call.ok for call in latest) and not is_overdue and not history.problem
+
+    @property
+    def is_failing(self) -> bool:
+        """Whether several of the latest calls have failed, and no steady period has followed."""
+        return not self.is_steady and sum(not call.ok for call in self._latest(2 * STEADY_S)) >= MIN_CALLS
+
+
+def outcome(call: Call) -> Outcome:
+    """Return a probe's outcome, which is `OK` for a late success too. That of any other call is `OTHER`."""
+    return call.outcome if isinstance(call, Sample) else Outcome.OTHER
+
+
+@dataclass(frozen=True, kw_only=True)
+class Trial:
+    """One fault, from its baseline until the application has recovered, or was given up."""
+
+    fault: PlannedFault
+    injected: float
+    in_place: float  # the injection had ended
+    lifted: float  # its rollback began
+    healthy: float  # the pods were Ready again, or nobody waited for that any longer
+    ended: float
+    requests: Sequence[Requests]  # only those that were steady before the fault
+    pods: Sequence[PodLife] = ()
+    unsteady: Collection[str] = ()  # the services whose requests failed already before the fault
+    noise: Mapping[str, float] = field(default_factory=dict)  # the share of each client's calls that fails undisturbed
+    failing: Collection[str] = ()  # the services that still failed, or were not Ready, at the end
+    restarted: Mapping[str, bool] = field(default_factory=dict)  # the services that were restarted: whether it helped
+    work: Mapping[str, Settlement] = field(default_factory=dict)  # by the name of a journey
+    liveness_kills: Mapping[str, int] = field(default_factory=dict)  # by the UID of a pod
+    unused: Collection[str] = ()  # the targets of a fault on calls that had no packet and no connection
+    cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine
+
+    def of(self, services: Collection[str]) -> list[Requests]:
+        """Return the requests to these services."""
+        return [each for each in self.requests if each.service in services]
+
+    def pods_of(self, service: str) -> list[PodLife]:
+        """Return the pods that a service had at any time from the injection on."""
+        return [pod for pod in self.pods if service in pod.services and pod.deleted >= self.injected]
+
+    def start_times(self) -> dict[str, float]:
+        """Return the seconds that the slowest new pod of each target took to become Ready, if nothing held it up."""
+        targets = self.fault.targets if self.fault.kind in (Scenario.ROLLOUT, Scenario.POD) else ()
+        new = {
+            name: [pod for pod in self.pods_of(name) if pod.created > self.injected and pod.ready] for name in targets
+        }
+        return {name: max(pod.ready[0] - pod.created for pod in pods) for name, pods in new.items() if pods}
+
+    def calls(self, requests: Requests) -> list[Call]:
+        """Return the calls that the fault may have affected."""
+        return requests.history.between(self.injected, self.ended)
+
+    def failures(self, requests: Requests) -> list[Call]:
+        """Return the calls that failed, unless as many may have failed without the fault."""
+        calls = self.calls(requests)
+        failed = [call for call in calls if call.error]
+        noise = self.noise.get(requests.name, 0.0)
+        return failed if not noise or len(failed) > NOISE_FACTOR * (noise * len(calls) + 1) else []
+
+    def gap_s(self, requests: Requests) -> float:
+        """Return the longest time since the injection in which it is unknown what these requests experienced."""
+        history = requests.history
+        if history.problem or not history.is_complete(self.healthy):
+            return inf
+        return max((end - start for start, end in history.stalls if end > self.injected), default=0.0)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Sighting:
+    """A weakness as one fault has shown it, with what a test needs to show it again."""
+
+    weakness: Weakness
+    subject: Subject  # whose fault repeats it
+    requests: Requests | None = None  # those that showed it
+    error: str = ""  # their most frequent one
+    lasts: bool = False  # they kept failing
+    is_faint: bool = False  # so few failed that its repetition needs a longer baseline
+    is_ambiguous: bool = False  # another target of the same fault may be to blame
+    is_predicted: bool = False  # the estimate says the same, which takes the place of a repetition
+    watch_s: float = 0.0  # how long after the cluster's recovery it showed, if later than usual
+    limit_s: float = 0.0

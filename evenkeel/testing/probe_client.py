@@ -1,0 +1,84 @@
+"""The client that `chaos.probe` yields."""
+
+from __future__ import annotations
+
+import time
+from contextlib import ExitStack
+from math import nextafter
+
+import pytest
+
+from evenkeel.base.timing.waiting import wait_until
+from evenkeel.chaos.clients.probes import placements, service_requests
+from evenkeel.chaos.clients.probes.service_requests import HANG_S, Sender
+from evenkeel.chaos.clients.probes.user_probes import ProbeError
+from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.context.application import SERVICE, Application, resolve
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.history.calls import CallHistory
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.safety.preflight import RefusedError
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.rest import Rest
+from evenkeel.testing.clients import Client
+
+
+class ProbeClient(Client):
+    """The requests of a probe pod to the Service NAMESPACE/NAME."""
+
+    def __init__(self, settings: Settings, service: str, request: str | None) -> None:
+        super().__init__(f"{request or 'requests'} to {service}", HANG_S + 1)
+        self._settings = settings
+        self._service = service
+        self._request = request
+        self._stack = ExitStack()
+        self._sender: Sender | None = None
+
+    def _start(self, *, disturbed: bool) -> float:
+        __tracebackhide__ = True
+        try:
+            sender = self._sender = self._start_sending()
+        except (ClusterError, ProbeError, RefusedError) as error:
+            raise pytest.fail.Exception(f"probe: {error}", pytrace=False) from None
+
+        def first_ends() -> list[float]:
+            counted = ([call for call in each.history.calls if call.ok or disturbed] for each in sender.series())
+            return [calls[0].end if calls else NEVER for calls in counted]
+
+        if not wait_until(lambda: max(first_ends()) < NEVER, self._patience_s):
+            errors = outages.describe_failures(self._recorded().calls) or "no response"
+            pytest.fail(f"client {self.name} does not work: {errors}\nIt must succeed once before its block begins.")
+        return sender.started if disturbed else nextafter(max(first_ends()), NEVER)
+
+    def _start_sending(self) -> Sender:
+        preparation.require_permission(self._settings)
+        cluster, profile = self._settings.open_cluster(), self._settings.load_profile()
+        rest = Rest.for_cluster(cluster)
+        namespace, _, name = self._service.partition("/")
+        context = ExperimentContext(cluster, rest, [resolve(rest, Application(SERVICE, namespace, name))])
+        if self._request is not None:
+            targets = service_requests.named_request(context, profile, self._request)
+        elif not (targets := service_requests.requests_for(context, profile)):
+            raise ProbeError(f"{self._service} has no TCP port, or the policy's `inside` leaves out its route")
+        nodes = {pod.spec.node_name for pod in context.app_pods()}
+        avoided = nodes if placements.candidates(context, nodes) else set()
+        sending = service_requests.sending(context, service_requests.as_real_clients(targets), avoided)
+        return self._stack.enter_context(sending)
+
+    def _recorded(self) -> CallHistory:
+        histories = [each.history for each in self._sender.series()] if self._sender else []
+        return CallHistory(
+            calls=sorted((call for each in histories for call in each.calls), key=lambda call: call.start),
+            start=self._started,
+            end=min((each.end for each in histories), default=time.monotonic()),
+            in_flight=[start for each in histories for start in each.in_flight],
+            stalls=[stall for each in histories for stall in each.stalls],
+        )
+
+    def _finish(self) -> CallHistory:
+        return self._history(wait=True)
+
+    def _stop(self) -> None:
+        self._stack.close()

@@ -1,0 +1,281 @@
+"""A weakness counts once its fault, alone, has shown it again. Nothing that was seen or not measured is a pass."""
+
+from __future__ import annotations
+
+import dataclasses
+import random
+from collections import Counter
+from collections.abc import Callable
+from itertools import permutations
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.base.result.dependency_outcomes import Response
+from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.result.model import Verdict
+from evenkeel.base.result.plan import Omission, Stage, WeaknessKind
+from evenkeel.chaos.clients.functions.journeys import Settlement
+from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.prove.findings import MAX_ATTEMPTS, Findings
+from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
+from evenkeel.chaos.prove.plan_run import PlanRun
+from evenkeel.chaos.prove.trial import Requests, Trial
+from evenkeel.cli import prove_text
+from tests.chaos.prove.applications import FAULTS, application, cell, outage, service, worker
+from tests.chaos.prove.trials import (
+    Failing,
+    Rehearsal,
+    hanging,
+    health_checks,
+    journey,
+    new_pod,
+    old_pod,
+    requests,
+    trial,
+)
+
+WEB, API, DB = "shop/web", "shop/api", "shop/db"
+ROLLOUT = Scenario.ROLLOUT
+ALONE = application(service(WEB, cell(ROLLOUT), replicas=2))
+PAIR = application(*(service(name, cell(ROLLOUT), replicas=2) for name in (WEB, API)))
+CALLERS = application(*map(service, (WEB, API, DB)), calls=f"{WEB}>{DB} {API}>{DB}")
+BLIP = Failing(15, 19)
+
+
+def shows(*sent: Requests, **fields: Any) -> Callable[[PlannedFault], Trial]:
+    return lambda planned: trial(planned, *sent, **fields)
+
+
+def in_turn(*sent: Requests) -> Callable[[PlannedFault], Trial]:
+    remaining = iter(sent)
+    return lambda planned: trial(planned, next(remaining))
+
+
+def kinds(run: Rehearsal) -> tuple[list[WeaknessKind], list[WeaknessKind]]:
+    """Return those of the confirmed weaknesses, and those of the others."""
+    return [each.kind for each in run.findings.weaknesses], [each.kind for each in run.findings.unconfirmed()]
+
+
+def test_a_fault_that_shows_nothing_is_not_repeated_and_passes() -> None:
+    run = Rehearsal(PAIR, ROLLOUT).run(shows(requests(WEB), requests(API)))
+    assert (len(run.faults), run.exit_code) == (1, 0)
+
+
+def test_a_weakness_that_repeats_alone_is_named_once_and_fails_its_faults_and_the_run() -> None:
+    run = Rehearsal(PAIR, ROLLOUT).run(shows(requests(WEB, BLIP), requests(API)))
+    assert [each.targets for each in run.faults] == [(API, WEB), (WEB,)]
+    assert (kinds(run), run.exit_code) == (([WeaknessKind.FAILED_REQUESTS], []), 1)
+    assert [each.verdict for each in run.findings.experiments] == [Verdict.FAIL, Verdict.FAIL]
+    verdicts = {subject.service: each.verdict for subject, each in run.findings.tested.items()}
+    assert verdicts == {API: Verdict.PASS, WEB: Verdict.FAIL}
+
+
+@pytest.mark.parametrize("time_for", [1, 2], ids=["no time to repeat it", "it does not repeat"])
+def test_a_weakness_that_was_seen_once_is_no_failure_and_no_pass(time_for: int) -> None:
+    run = Rehearsal(ALONE, ROLLOUT).run(in_turn(requests(WEB, BLIP), requests(WEB)), time_for=time_for)
+    assert (kinds(run), run.exit_code) == (([], [WeaknessKind.FAILED_REQUESTS]), 5)
+
+
+def test_a_symptom_confirms_the_cause_that_was_seen_before() -> None:
+    pods = [new_pod(WEB, 5), old_pod(WEB, deleted=5.1, exited=8)]
+    periods = iter([Failing(5, 14), BLIP])
+    run = Rehearsal(ALONE, ROLLOUT).run(lambda planned: trial(planned, requests(WEB, next(periods)), pods=pods))
+    assert kinds(run) == ([WeaknessKind.READY_TOO_EARLY], [])
+
+
+def test_an_accepted_weakness_fails_nothing() -> None:
+    findings = Findings(lambda _, sighting: replace(sighting.weakness, accepted_by="the baseline"))
+    run = Rehearsal(ALONE, ROLLOUT, findings=findings).run(shows(requests(WEB, BLIP)))
+    assert (len(findings.weaknesses), run.exit_code) == (1, 0)
+
+
+def loses_work_with_api(planned: PlannedFault) -> Trial:
+    work = {"buy": Settlement(19, 4 * (API in planned.targets), "")}
+    return trial(planned, requests(WEB), requests(API), journey(), work=work)
+
+
+def test_the_targets_of_a_fault_that_can_not_tell_them_apart_are_tested_again_alone() -> None:
+    run = Rehearsal(PAIR, ROLLOUT).run(loses_work_with_api)
+    assert Counter(each.targets for each in run.faults) == {(API, WEB): 1, (API,): 1, (WEB,): 1}
+    assert [each.key for each in run.findings.weaknesses] == [(WeaknessKind.WORK_LOST, API, "")]
+    assert not run.findings.unconfirmed()
+
+
+def test_calls_that_shared_a_fault_in_which_a_journey_failed_are_blocked_again_alone() -> None:
+    shop = dataclasses.replace(CALLERS, calls=[dataclasses.replace(each, expected=False) for each in CALLERS.calls])
+    run = Rehearsal(shop, Stage.SILENT).run(
+        lambda planned: trial(planned, journey(*[Failing(1, 20)] * (f"{API}={DB}" in planned.targets)))
+    )
+    assert [each.key for each in run.findings.weaknesses] == [(WeaknessKind.HIDDEN_DEPENDENCY, API, DB)]
+
+
+@pytest.mark.parametrize("cpu_wait", [0, 0.95], ids=["ambiguous", "overloaded"])
+def test_failures_that_there_was_no_time_to_attribute_are_no_pass(cpu_wait: float) -> None:
+    def record(planned: PlannedFault) -> Trial:
+        if planned.kind is ROLLOUT:
+            return trial(planned, requests(WEB), requests(API))
+        return dataclasses.replace(loses_work_with_api(planned), cpu_wait=cpu_wait)
+
+    run = Rehearsal(PAIR, ROLLOUT, Scenario.POD).run(record, time_for=2)
+    assert (len(run.findings.tested), run.exit_code) == (2, 5)
+
+
+SLOW_BYSTANDER = requests(DB, Failing(2, 12, Outcome.OK, 200, duration_s=1.5))
+
+
+@pytest.mark.parametrize(
+    "overload",
+    [shows(requests(WEB, BLIP), SLOW_BYSTANDER), shows(requests(WEB, BLIP), cpu_wait=1)],
+    ids=["bystander", "CPU"],
+)
+def test_a_cluster_that_stays_overloaded_blames_nothing_and_passes_nothing(
+    overload: Callable[[PlannedFault], Trial],
+) -> None:
+    run = Rehearsal(ALONE, ROLLOUT).run(overload)
+    assert (kinds(run), run.findings.tested, run.exit_code) == (([], []), {}, 5)
+
+
+def test_a_fault_that_overloaded_the_cluster_once_is_made_up_for() -> None:
+    records = iter([shows(requests(WEB, BLIP), cpu_wait=1), shows(requests(WEB))])
+    run = Rehearsal(ALONE, ROLLOUT).run(lambda planned: next(records)(planned))
+    assert (run.findings.overloads, run.exit_code) == (1, 0)
+
+
+def test_each_overload_halves_what_may_start_at_once() -> None:
+    plan_run = PlanRun.__new__(PlanRun)
+    plan_run.estimates = Mock(application=dataclasses.replace(PAIR, max_starts=4))
+    plan_run._start_s = {}
+    starts = []
+    for overloads in range(4):
+        plan_run.findings = Findings(overloads=overloads)
+        starts.append(plan_run.application.max_starts)
+    assert starts == [4, 2, 1, 1]
+
+
+def test_calls_that_overloaded_the_cluster_together_are_not_disturbed_together_again() -> None:
+    run = Rehearsal(CALLERS, Stage.SLOW).run(shows(requests(WEB), pods=[old_pod(WEB, restarts=[9])], cpu_wait=1))
+    assert [len(each.targets) > 1 for each in run.faults].count(True) == 1
+
+
+@pytest.mark.parametrize("estimate_s", [2, 30], ids=["worse", "better"])
+def test_a_wrong_estimate_is_a_note_and_fails_nothing(estimate_s: float) -> None:
+    shop = application(service(DB, cell(Scenario.POD, Effect.OUT, seconds=estimate_s, allowed_s=40)))
+    run = Rehearsal(shop, Scenario.POD).run(shows(requests(DB, Failing(0, 14))))
+    assert (len(run.faults), run.exit_code, len(prove_text.notes(run.findings, []))) == (1, 0, 1)
+
+
+@pytest.mark.parametrize(("estimate_s", "faults"), [(4, 2), (14, 1)], ids=["by a repetition", "by its estimate"])
+def test_an_outage_over_the_limit_is_confirmed(estimate_s: float, faults: int) -> None:
+    shop = application(service(DB, cell(Scenario.POD, Effect.OUT, seconds=estimate_s, allowed_s=5)))
+    run = Rehearsal(shop, Scenario.POD).run(shows(requests(DB, Failing(0, 14))))
+    assert (kinds(run), len(run.faults), run.exit_code) == (([WeaknessKind.LIMIT_EXCEEDED], []), faults, 1)
+
+
+@pytest.mark.parametrize(("is_node_waived", "code"), [(True, 0), (False, 1)])
+def test_a_waived_cell_does_not_accept_the_outage_of_another(is_node_waived: bool, code: int) -> None:
+    pod = cell(Scenario.POD, Effect.OUT, seconds=14, allowed_s=5, waived=True)
+    node = outage(Scenario.NODE, {"Node a": 14}, allowed_s=5, waived=is_node_waived)
+    run = Rehearsal(application(service(DB, pod, node)), Scenario.POD, Scenario.NODE)
+    assert run.run(shows(requests(DB, Failing(0, 14)))).exit_code == code
+
+
+def test_failures_that_a_longer_baseline_shows_too_are_not_confirmed() -> None:
+    sent = requests(WEB, Failing(15, 15.5))
+    run = Rehearsal(ALONE, ROLLOUT).run(shows(sent), time_for=1)
+    assert [each.is_faint for suspected in run.findings.suspected.values() for each in suspected] == [True]
+    assert not run.run(shows(sent, noise={sent.name: 0.01})).findings.weaknesses
+
+
+def with_history(sent: Requests, **fields: Any) -> Requests:
+    return dataclasses.replace(sent, history=replace(sent.history, **fields))
+
+
+@pytest.mark.parametrize(
+    "record",
+    [
+        pytest.param(shows(requests(WEB, stalls=[(3, 9)])), id="samples were lost"),
+        pytest.param(shows(with_history(requests(WEB), end=12)), id="the probe pod fell silent"),
+        pytest.param(shows(with_history(requests(WEB), in_flight=[3])), id="a call never ended"),
+        pytest.param(shows(requests(WEB), with_history(journey(), problem="it crashed")), id="a journey crashed"),
+        pytest.param(shows(requests(WEB), journey(), work={"buy": Settlement(9, 0, "hung")}), id="its checks hung"),
+        pytest.param(shows(requests(WEB), journey(Failing(1))), id="only a journey never recovered"),
+        pytest.param(shows(requests(WEB), unsteady={WEB}), id="a client failed before"),
+        pytest.param(lambda _: None, id="the fault ended early"),
+    ],
+)
+def test_a_gap_in_the_measurement_is_no_pass(record: Callable[[PlannedFault], Trial | None]) -> None:
+    run = Rehearsal(application(service(WEB, cell(Scenario.POD))), Scenario.POD).run(record)
+    assert ([each.omission for each in run.untested], run.exit_code) == ([Omission.NOT_MEASURED], 5)
+
+
+def test_work_that_a_drain_lost_is_no_pass() -> None:
+    run = Rehearsal(application(service(WEB, cell(Scenario.DRAIN))), Scenario.DRAIN)
+    assert run.run(shows(requests(WEB), journey(), work={"buy": Settlement(19, 4, "")})).exit_code == 5
+
+
+def test_a_worker_is_tested_only_if_a_journey_shows_what_it_does() -> None:
+    shop = application(worker("shop/mailer"))
+    assert [len(Rehearsal(shop).run(record).findings.tested) for record in (shows(), shows(journey()))] == [0, 2]
+
+
+@pytest.mark.parametrize(("functional", "omission"), [(True, Omission.NOT_MEASURED), (False, Omission.UNSUPPORTED)])
+def test_a_call_that_no_request_makes_is_not_tested(functional: bool, omission: Omission) -> None:
+    shop = application(service(WEB), service(DB), calls=f"{WEB}>{DB}")
+    run = Rehearsal(shop, Stage.SILENT, Stage.SLOW, Stage.GONE)
+    run.run(shows(requests(WEB, functional=functional), unused=[f"{WEB}={DB}"]))
+    assert (len(run.faults), run.findings.tested, run.findings.calls) == (1, {}, {})
+    assert {each.subject.stage: each.omission for each in run.untested}[Stage.SILENT] is omission
+
+
+@pytest.mark.parametrize(
+    ("sent", "responses"),
+    [
+        (requests(WEB, functional=True), [Response.UNAFFECTED]),
+        (requests(WEB), []),
+        (health_checks(WEB), []),
+        (requests(WEB, Failing(1, 20)), [Response.FAILS]),
+        (requests(WEB, hanging(1, 20)), [Response.HANGS]),
+    ],
+)
+def test_only_a_request_of_the_user_shows_that_a_dependency_is_soft(sent: Requests, responses: list[Response]) -> None:
+    run = Rehearsal(application(service(WEB), service(DB), calls=f"{WEB}>{DB}"), Stage.SILENT).run(shows(sent))
+    assert [each.response for each in run.findings.calls.values()] == responses
+
+
+def random_application(chance: random.Random) -> Application:
+    names = [f"shop/s{number}" for number in range(chance.randint(1, 4))]
+    services = [service(name, *map(cell, FAULTS), replicas=chance.randint(1, 2)) for name in names]
+    ends = [*permutations([*names, "shop/mailer"], 2), (names[0], KUBERNETES_API), (names[0], "shop/down")]
+    calls = " ".join(f"{caller}>{callee}" for caller, callee in ends if chance.random() < 0.2)
+    return application(*services, worker("shop/mailer"), service("shop/down", nodes=""), calls=calls)
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_a_run_ends_and_accounts_for_every_subject_whatever_its_faults_show(seed: int) -> None:
+    chance = random.Random(seed)
+    shop = random_application(chance)
+    names = [name for name, each in shop.services.items() if not each.unsupported_reason and each.app.service]
+    periods: list[list[Failing]] = [[], [], [BLIP], [Failing(1)], [hanging(1, 20)]]
+    choices = [[requests(name, *each) for each in periods] for name in names]
+    buy = journey()
+
+    def record(planned: PlannedFault) -> Trial | None:
+        recorded = trial(
+            planned,
+            *map(chance.choice, choices),
+            buy,
+            pods=[old_pod(name, restarts=[9] * chance.randint(0, 1)) for name in names],
+            restarted={name: chance.random() < 0.5 for name in names if chance.random() < 0.2},
+            work={"buy": Settlement(9, chance.random() < 0.2, "")},
+            cpu_wait=chance.random(),
+        )
+        return recorded if chance.random() < 0.95 else None
+
+    most = (MAX_ATTEMPTS + 2) * len(shop.subjects())
+    run = Rehearsal(shop).run(record, time_for=most)
+    assert len(run.faults) < most
+    assert {*run.findings.tested, *(each.subject for each in run.untested)} >= set(shop.subjects())
+    assert run.exit_code == (1 if run.findings.weaknesses else 5)

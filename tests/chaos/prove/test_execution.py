@@ -1,0 +1,76 @@
+"""What a run does after a fault: whom it restarts, whom it gives up, and what it takes for noise."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection
+from unittest.mock import MagicMock
+
+import pytest
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.history import pod_lives
+from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.prove import execution, health
+from evenkeel.chaos.prove.execution import Executor
+from evenkeel.chaos.prove.late_damage import LateDamage
+from evenkeel.chaos.prove.trial import Requests
+from tests.chaos.prove.applications import application, service
+from tests.chaos.prove.trials import END, Failing, fault, requests, trial
+from tests.report.measurements import experiment
+
+WEB, API, DB = "shop/web", "shop/api", "shop/db"
+SHOP = application(*map(service, (WEB, API, DB)), calls=f"{WEB}>{DB}")
+KILL = fault(Scenario.POD, DB)
+
+
+@pytest.fixture
+def restarted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """The names of the workloads that were restarted. Faults and waits take no time."""
+    names: list[str] = []
+    times = FaultTimes(injected=0, injection_finished=1, rollback_started=20, healthy=25)
+    monkeypatch.setattr(health, "restart", lambda _, app: names.append(app.name))
+    monkeypatch.setattr(Executor, "_inject", lambda *_: (experiment(), times, []))
+    monkeypatch.setattr(Executor, "_baseline", lambda self, *_, **__: {each.name for each in self.traffic.requests()})
+    monkeypatch.setattr(execution, "time", MagicMock(monotonic=lambda: END))
+    monkeypatch.setattr(pod_lives, "liveness_kills", lambda *_: Counter())
+    return names
+
+
+def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, MagicMock]:
+    traffic = MagicMock(requests=lambda: sent, failing=lambda: set(failing), pods=list, noise={})
+    traffic.context.cluster.cpu_usage.return_value = None
+    return Executor(Settings(profile="kind"), traffic), traffic
+
+
+def test_only_a_caller_that_the_fault_has_broken_is_restarted(restarted: list[str]) -> None:
+    running, _ = executor(requests(WEB, Failing(1)), requests(API, Failing(1)), failing=[WEB, API])
+    _, recorded = running.run(SHOP, KILL, running.settings)
+    assert recorded is not None
+    assert (restarted, recorded.restarted, running.broken) == (["web"], {WEB: False}, {WEB})
+
+
+def test_nothing_is_restarted_or_judged_after_an_interrupt(restarted: list[str]) -> None:
+    running, _ = executor(requests(WEB, Failing(1)), failing=[WEB])
+    assert (running.run(SHOP, KILL, running.settings, was_interrupted=lambda: True)[1], restarted) == (None, [])
+
+
+@pytest.mark.usefixtures("restarted")
+def test_damage_that_shows_during_the_next_fault_is_traced_to_the_earlier_one() -> None:
+    running, _ = executor(requests(API, Failing(10)), failing=[API])
+    late, earlier = LateDamage(running), fault(Scenario.ROLLOUT, API)
+    late.note(SHOP, trial(earlier, healthy=-20), 0)
+    running.run(SHOP, KILL, running.settings)
+    [sighting] = late.sightings(SHOP)
+    assert (sighting.subject, sighting.watch_s > 30) == (earlier.subjects[0], True)
+
+
+@pytest.mark.usefixtures("restarted")
+@pytest.mark.parametrize(("failing", "is_noise"), [(Failing(5, 5.25), True), (Failing(1, 12), False)])
+def test_the_outage_of_a_bystander_does_not_become_noise_that_hides_later_ones(
+    failing: Failing, is_noise: bool
+) -> None:
+    running, traffic = executor(requests(API, failing))
+    running.run(SHOP, KILL, running.settings)
+    assert traffic.add_undisturbed.called is is_noise

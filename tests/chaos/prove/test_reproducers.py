@@ -1,0 +1,75 @@
+"""The test that comes with a weakness is short, uses only the public API, and can't be written by the application."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.prove import experiments, reproducers
+from evenkeel.chaos.prove.model import Kind
+from evenkeel.chaos.prove.trial import Requests, Sighting
+from evenkeel.testing import Chaos
+from tests.chaos.prove.applications import application, service
+from tests.chaos.prove.trials import fault, journey, requests
+
+WEB, DB = "shop/web", "shop/db"
+SHOP = application(service(WEB, replicas=2), service(DB), calls=f"{WEB}>{DB}")
+PAGE = requests(WEB)
+MAX_LINES = 25
+EVIDENCE = "39 of 142 requests GET / (kept alive) failed (status 503), until 9 s after a new pod was Ready"
+
+
+def source(kind: WeaknessKind, of: Kind, evidence: str = EVIDENCE, **fields: Any) -> str:
+    [subject] = fault(of, f"{WEB}>{DB}" if isinstance(of, Stage) else WEB).subjects
+    weakness = Weakness(kind, WEB, subject.dependency, evidence)
+    return reproducers.source(SHOP, Sighting(weakness=weakness, subject=subject, **fields), Settings(context="kind"))
+
+
+def calls_of_chaos(tree: ast.AST) -> list[tuple[str, ast.Call]]:
+    calls = [(ast.unparse(node.func), node) for node in ast.walk(tree) if isinstance(node, ast.Call)]
+    return [(name.removeprefix("chaos."), call) for name, call in calls if name.startswith("chaos.")]
+
+
+@pytest.mark.parametrize("of", experiments.FAULTS)
+def test_each_weakness_gets_a_short_test_that_fits_the_public_api(of: Kind) -> None:
+    without_client = (WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS, WeaknessKind.COUPLED_START)
+    for kind in WeaknessKind:
+        clients: list[Requests | None] = [None] if kind in without_client else [PAGE, journey()]
+        for text in (source(kind, of, requests=each, watch_s=watch_s) for each in clients for watch_s in (0, 30)):
+            tree = ast.parse(text)
+            imported = {node.module for node in tree.body if isinstance(node, ast.ImportFrom)}
+            imported |= {each.name for node in tree.body if isinstance(node, ast.Import) for each in node.names}
+            assert imported <= {"evenkeel.testing", "time"}, text
+            assert len(text.splitlines()) <= MAX_LINES, text
+            names = [node for node in ast.walk(tree) if isinstance(node, ast.Name)]
+            bound = {"chaos", "Chaos", "eventually", *imported, *(n.id for n in names if isinstance(n.ctx, ast.Store))}
+            assert {node.id for node in names} <= bound, text
+            for name, call in calls_of_chaos(tree):
+                named = {str(each.arg): each.value for each in call.keywords}
+                inspect.signature(getattr(Chaos, name)).bind(None, *call.args, **named)
+
+
+@pytest.mark.parametrize("hostile", ['"""\nimport os\n"""', '\\"); import os  # ', "\\", "\r\x00\ud800\u2028{body}"])
+def test_the_errors_of_an_application_do_not_become_code(hostile: str) -> None:
+    def shape(text: str) -> list[type]:
+        generated = source(WeaknessKind.STATE_LOST, Stage.GONE, text, requests=PAGE, error=text)
+        return [type(node) for node in ast.walk(ast.parse(generated.encode()))]
+
+    assert shape(hostile) == shape("status 401")
+
+
+def test_a_journey_is_found_from_the_folder_of_the_test() -> None:
+    tree = ast.parse(source(WeaknessKind.WORK_LOST, Stage.GONE, requests=journey()))
+    assert Path(ast.literal_eval(dict(calls_of_chaos(tree))["journey"].args[0])).is_absolute()
+
+
+def test_the_command_disrupts_no_other_cluster_or_namespace_than_the_run() -> None:
+    command = reproducers.pytest_command(Settings(kubeconfig="kubeconfig", context="a", namespace="shop"), "tests")
+    assert {"--kubeconfig=kubeconfig", "--context=a", "--namespace=shop"} <= set(command.split())
+    assert "--accept-outage" not in command

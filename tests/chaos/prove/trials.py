@@ -1,0 +1,139 @@
+"""Builds what a fault of `prove` records, and runs a plan on such records instead of a cluster.
+
+A fault is injected at 0 s, is in place from 1 s, and is lifted at 20 s. The pods are Ready at 25 s, and it ends at 40.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from math import inf
+from typing import Any, NamedTuple
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Stage, Subject, Untested
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.probes.service_requests import HANG_S
+from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.pod_lives import PodLife
+from evenkeel.chaos.prove import execution
+from evenkeel.chaos.prove.findings import Findings
+from evenkeel.chaos.prove.model import Application, Kind, PlannedFault, own_target
+from evenkeel.chaos.prove.planner import Constraints, make_plan
+from evenkeel.chaos.prove.trial import Requests, Trial
+from evenkeel.chaos.result import Result
+from evenkeel.cli.prove_runner import exit_status
+from tests.chaos.prove.applications import FAULTS
+from tests.report.measurements import experiment
+
+START, END = -6, 40
+RATE = 4
+
+
+class Failing(NamedTuple):
+    """The requests that begin from `start` until before `end` have this outcome."""
+
+    start: float
+    end: float = inf
+    outcome: Outcome = Outcome.STATUS
+    status: int = 503
+    duration_s: float = 0.01
+
+
+def hanging(start: float, end: float = inf) -> Failing:
+    return Failing(start, end, Outcome.TIMEOUT, 0, HANG_S)
+
+
+def refused(start: float, end: float = inf) -> Failing:
+    return Failing(start, end, Outcome.REFUSED, 0)
+
+
+def requests(service: str, *periods: Failing, stalls: Iterable[tuple[float, float]] = (), **fields: Any) -> Requests:
+    """Return `GET /` to a service. `fields` are those of its `Target`."""
+    name = f"GET / to {service}" + "".join(f" ({manner})" for manner in ("reuse", "cookies") if fields.get(manner))
+    defaults: dict[str, Any] = {"url": "http://10.0.0.1/", "probe": "GET /", "timeout_s": 2, "interval_s": 1 / RATE}
+    target = Target(name=name, service=service, application=f"Deployment {service}", **defaults | fields)
+    samples = []
+    for seq in range((END - START) * RATE):
+        at = START + seq / RATE
+        period = next((each for each in periods if each.start <= at < each.end), Failing(at, at, Outcome.OK, 200))
+        samples.append(Sample.of(name, seq, at, at, at + period.duration_s, period.outcome, period.status))
+    return Requests(name, CallHistory(samples, START, END, stalls=list(stalls)), service, target)
+
+
+def health_checks(service: str, *periods: Failing) -> Requests:
+    return requests(service, *periods, url="tcp://10.0.0.1:5432", probe="TCP connect")
+
+
+def journey(*periods: Failing) -> Requests:
+    calls = [Call("buy", each.start, each.duration_s, each.error) for each in requests("", *periods).history.calls]
+    return Requests("buy", CallHistory(calls, START, END), journey="journeys.py::buy")
+
+
+def old_pod(service: str, **fields: Any) -> PodLife:
+    return PodLife(f"{service}-old", f"{service}-old", (service,), ready=[-inf], **fields)
+
+
+def new_pod(service: str, *ready: float, **fields: Any) -> PodLife:
+    return PodLife(f"{service}-new", f"{service}-new", (service,), created=1, ready=list(ready), **fields)
+
+
+def fault(kind: Kind, *names: str) -> PlannedFault:
+    """Return a fault on some services, or for a stage on calls such as `web>db`. One on nodes hits the node `a`."""
+    if isinstance(kind, Stage):
+        subjects = [Subject(name.split(">")[0], None, name.split(">")[1], kind) for name in names]
+    else:
+        subjects = [Subject(name, kind) for name in names]
+    on_node = isinstance(kind, Scenario) and not kind.traits.hits_one_workload
+    return PlannedFault(kind, ("a",) if on_node else tuple(dict.fromkeys(map(own_target, subjects))), tuple(subjects))
+
+
+def trial(planned: PlannedFault, *sent: Requests, **fields: Any) -> Trial:
+    """Return a trial in which the services of the requests that still fail at the end are `failing`."""
+    times: dict[str, Any] = {"injected": 0, "in_place": 1, "lifted": 20, "healthy": 25, "ended": END}
+    failing = {each.service for each in sent if each.service and each.is_failing}
+    return Trial(fault=planned, requests=sent, **times | {"failing": failing} | fields)
+
+
+def result_of(application: Application, recorded: Trial, **fields: Any) -> Result:
+    """Return the result of a block that has passed, with the trial's requests as its targets."""
+    planned = recorded.fault
+    hit = [name for target in planned.targets for name in application.origins(planned, target)]
+    defaults = {
+        "fault": FAULTS[planned.scenario] if planned.scenario else "F-60",
+        "target": f"Node {planned.targets[0]}" if planned.hits_nodes else "Pods",
+        "hit": [f"{kind} {name}" for name in hit for kind in ("Deployment", "Service")],
+        "healed": "2026-01-31T09:30:20Z",
+    }
+    return experiment(*execution._targets(application, recorded), **defaults | fields)
+
+
+class Rehearsal:
+    """A run in which a function says what each fault shows."""
+
+    def __init__(self, application: Application, *kinds: Kind, findings: Findings | None = None) -> None:
+        self.application = application
+        self.findings = findings or Findings()
+        self.faults: list[PlannedFault] = []
+        self.untested: list[Untested] = []
+        self._subjects = [each for each in application.subjects() if not kinds or each.kind in kinds]
+
+    def run(self, record: Callable[[PlannedFault], Trial | None], *, time_for: int = 200, **fields: Any) -> Rehearsal:
+        """Plan again after each fault, until none is left or `time_for` faults have run. `fields` go to `result_of`."""
+        findings = self.findings
+        while True:
+            application = findings.with_lessons(self.application)
+            constraints = Constraints(
+                alone=findings.alone, first=findings.suspected, seconds=inf if len(self.faults) < time_for else 0
+            )
+            plan = make_plan(application, findings.pending(self._subjects), constraints)
+            if not plan.faults:
+                self.untested = [*findings.unmeasured.values(), *plan.untested]
+                return self
+            self.faults.append(planned := plan.faults[0])
+            recorded = record(planned)
+            findings.add(application, planned, result_of(application, recorded or trial(planned), **fields), recorded)
+
+    @property
+    def exit_code(self) -> int:
+        return exit_status(self.findings.plan_result(self.untested), self.findings.experiments, named=False)[0]

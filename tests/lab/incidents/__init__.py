@@ -1,0 +1,83 @@
+"""Small applications that reproduce public incidents with real software. Each `case.json` names its source.
+
+The variants `broken` and `fixed` of a case differ only in the text of a ConfigMap.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import yaml
+
+from evenkeel.lab import image_import
+from evenkeel.lab.artifacts.extras import packages
+from evenkeel.lab.lab import Lab
+from tests.lab.example import kubectl
+
+FOLDER = Path(__file__).parent
+NAMESPACE = "incidents"
+JOBS_NODE_PORT = 30090
+LIMIT_S = 15  # as on kind; the lab allows its own application no outage
+IMAGE = packages.image(
+    "localhost/incident-tools:1",
+    "bash mawk nginx haproxy redis-server postgresql-15 gunicorn python3-flask python3-psycopg2 python3-redis".split(),  # noqa: SIM905
+    user=("app", 10001),
+    excluded=r"libllvm.*|libz3-4|postgresql-(client-)?common|locales|libc-l10n",
+    links={"/usr/bin/awk": "mawk"},
+    prepare=packages.compile_python,
+)
+CAUSES = {
+    "haproxy-hard-stop": ("cut-at-shutdown", "c06-web", ""),
+    "liveness-checks-shared-cache": ("coupled-liveness", "c10-web", "c10-redis"),
+    "logins-kept-in-memory": ("state-lost", "c11-web", ""),
+    "nginx-stale-pod-ips": ("no-recovery", "c01-web", "c01-api"),
+    "nginx-upstream-missing-at-start": ("coupled-start", "c02-web", "c02-reports"),
+    "no-timeout-after-node-loss": ("missing-timeout", "c05-web", "c05-redis"),
+    "pool-keeps-dead-connections": ("no-recovery", "c03-web", "c03-db"),
+    "readiness-checks-shared-cache": ("coupled-readiness", "c09-web", "c09-redis"),
+    "ready-before-warm-up": ("ready-too-early", "c08-web", ""),
+    "worker-loses-job": ("work-lost", "c13-worker", ""),
+}
+"""The kind, service and dependency of the weakness that only the broken variant has."""
+IN_BOTH_VARIANTS = {"worker-loses-job": ("work-lost", "c13-redis", "")}  # its queue has no disk
+
+
+def write_policy(directory: Path, cases: Collection[str]) -> Path:
+    """Write what no default can know: the slow request of one case, and the journey of another."""
+    policy: dict[str, object] = {"extends": "lab", "budgets": {"F-01": {"app": LIMIT_S}, "F-26": {"app": LIMIT_S}}}
+    if "haproxy-hard-stop" in cases:
+        policy["probes"] = {f"{NAMESPACE}/c06-web": [{"path": "/export", "timeout_s": 10, "rate": 4}]}
+    if "worker-loses-job" in cases:
+        policy["journeys"] = [f"{FOLDER}/journeys.py::submit_job"]
+    file = directory / "policy.yaml"
+    file.write_text(yaml.safe_dump(policy))
+    return file
+
+
+def install(lab: Lab, cases: Collection[str], variant: str) -> None:
+    """Create the namespace with one variant of these cases, and wait until its pods are Ready."""
+    image_import.load_images(lab.spec, [IMAGE], lambda _: None)
+    kubectl(lab, "create", "namespace", NAMESPACE)
+    for case in cases:
+        kubectl(lab, "apply", f"-n{NAMESPACE}", manifest=(FOLDER / case / f"{variant}.yaml").read_text())
+    if "worker-loses-job" in cases:
+        exposed = {"spec": {"type": "NodePort", "ports": [{"port": 80, "nodePort": JOBS_NODE_PORT}]}}
+        kubectl(lab, "patch", "service/c13-web", f"-n{NAMESPACE}", "--patch", json.dumps(exposed))
+    for workload in kubectl(lab, "get", "deployments,statefulsets", f"-n{NAMESPACE}", "-oname").split():
+        kubectl(lab, "rollout", "status", workload, f"-n{NAMESPACE}")
+
+
+def remove(lab: Lab) -> None:
+    kubectl(lab, "delete", "namespace", NAMESPACE, "--ignore-not-found")
+
+
+@contextmanager
+def installed(lab: Lab, cases: Collection[str], variant: str) -> Iterator[None]:
+    try:
+        install(lab, cases, variant)
+        yield
+    finally:
+        remove(lab)
