@@ -101,4 +101,4 @@ def with_remedy(weakness: Weakness) -> str:
 
 def doubt(weakness: Weakness) -> str:
     """Return a sentence that says why a weakness is not confirmed."""
-    return f"Doubt: {weakness.doubt.removesuffix('.') or 'it was seen only once'}."
+    return f"Doubt: {weakness.doubt or 'it was seen only once'}."

@@ -101,7 +101,7 @@ class Weakness(Struct, frozen=True, omit_defaults=True):
     experiments: Annotated[list[int], Meta(description="the indexes in `experiments` of those that showed it")] = []
     doubt: Annotated[str, Meta(description="why it is not confirmed")] = ""
     accepted_by: Annotated[str, Meta(description="a waiver or the baseline, if one accepts it")] = ""
-    test_file: Annotated[str, Meta(description="its test, relative to run.json", examples=["tests/test_a.py"])] = ""
+    test_file: Annotated[str, Meta(description="the path of its test, relative to run.json")] = ""
     test: Annotated[str, Meta(description="the content of that file, which fails until the weakness is fixed")] = ""
 
     @property
