@@ -126,10 +126,14 @@ def test_the_path_is_relative_to_the_file_of_the_test(chaos: Chaos) -> None:
             pass
 
 
+def asserts_without_failing() -> None:
+    """A check in the style of a test. A lambda that returns None gives no answer."""
+
+
 @pytest.mark.parametrize(
     ("check", "lost"),
     [
-        (lambda: None, 0),
+        (asserts_without_failing, 0),
         (lambda: "done", 0),
         (lambda: 0, 1),
         (list, 1),
