@@ -130,6 +130,9 @@ def notes(findings: Findings, gaps: Sequence[str]) -> list[str]:
     lines = []
     if findings.overloads:
         lines.append(f"{count(findings.overloads, 'fault')} overloaded the cluster, and blamed nothing.")
+    if findings.only_reached:
+        names = join_truncated(sorted(findings.only_reached))
+        lines.append(f"Only shown to be reachable, not to work: {names}. Add a request under `probes` in the policy.")
     wrong = {each.subject: each for each in findings.cells if each.measurement and each.measurement.refuted}
     if wrong:
         cells = [f"{subject} ({each.comparison})" for subject, each in wrong.items()]

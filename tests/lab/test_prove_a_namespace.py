@@ -65,4 +65,8 @@ def test_one_command_names_exactly_the_planted_weaknesses_with_shared_faults(
     if expected:
         assert result.returncode == 1
         assert "checkout fails without tax" in summary
+        assert "frontend keeps waiting when recommendations does not respond" in summary
+        assert "cart stays broken after sessions is back" in summary
+    else:
+        assert "No weakness was confirmed" in summary
     assert all(len(line) <= 80 for line in output.splitlines() if str(tmp_path) not in line and "pytest" not in line)

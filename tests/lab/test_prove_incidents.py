@@ -2,22 +2,17 @@
 
 from __future__ import annotations
 
-import os
-import subprocess
-import sys
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from xml.etree import ElementTree
 
 import pytest
 
-from evenkeel.base.result import model
-from evenkeel.base.result.plan import PlanResult, Weakness
 from evenkeel.lab.lab import Lab
 from tests.lab import incidents
 from tests.lab.example import kubectl
-from tests.lab.incidents import CAUSES, IN_BOTH_VARIANTS, NAMESPACE
+from tests.lab.incidents import CAUSES, IN_BOTH_VARIANTS
+from tests.lab.incidents.proving import failed_tests, prove
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="incidents")]
 
@@ -32,8 +27,6 @@ GROUPS = {  # two cores carry about five cases
     ),
     "clients": ("haproxy-hard-stop", "logins-kept-in-memory", "no-timeout-after-node-loss", "worker-loses-job"),
 }
-OPTIONS = ("--cluster=lab", "--allow-disruption", "--accept-outage")
-TIMEOUT_S = 2400
 BUSY_PODS = """
 apiVersion: apps/v1
 kind: DaemonSet
@@ -54,38 +47,8 @@ spec:
 
 @pytest.fixture(autouse=True)
 def _environment(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("COLUMNS", "80")
-    monkeypatch.setenv("JOBS_URL", str(lab.node_port_url(incidents.JOBS_NODE_PORT)))
-
-
-def run(module: str, directory: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", module, *arguments, *OPTIONS, f"--policy={directory}/policy.yaml"]
-    log = directory / f"{module}.log"
-    with log.open("w") as output:
-        code = subprocess.call(command, cwd=directory, stdout=output, stderr=output, timeout=TIMEOUT_S)
-    return subprocess.CompletedProcess(command, code, log.read_text())
-
-
-def prove(directory: Path, cases: Collection[str], scenarios: str = "dependency,pod,rollout") -> tuple[int, PlanResult]:
-    directory.mkdir()
-    incidents.write_policy(directory, cases)
-    done = run("evenkeel", directory, "prove", f"-n{NAMESPACE}", f"--scenario={scenarios}", "--run-dir=run")
-    planned = model.decode((directory / "run" / "run.json").read_bytes()).plan
-    assert planned is not None, done.stdout
-    return done.returncode, planned
-
-
-def key(weakness: Weakness) -> tuple[str, str, str]:
-    return weakness.kind, weakness.service.rpartition("/")[2], weakness.dependency.rpartition("/")[2]
-
-
-def failed_tests(directory: Path, files: Collection[Path]) -> set[str]:
-    """Run tests that `prove` wrote, and return the names of those that failed. None may be skipped or have an error."""
-    done = run("pytest", directory, "-pevenkeel.testing", "--junitxml=junit.xml", *map(os.fspath, files))
-    cases = list(ElementTree.parse(directory / "junit.xml").iter("testcase"))
-    assert len(cases) == len(files), done.stdout
-    assert not any(case.find(tag) is not None for case in cases for tag in ("error", "skipped")), done.stdout
-    return {case.attrib["name"] for case in cases if case.find("failure") is not None}
+    for name, value in incidents.environment(lab).items():
+        monkeypatch.setenv(name, value)
 
 
 @pytest.mark.parametrize("cases", GROUPS.values(), ids=GROUPS)
@@ -96,13 +59,13 @@ def test_only_the_broken_variants_have_their_weakness_and_fail_its_test(
     in_both = {IN_BOTH_VARIANTS[case] for case in cases if case in IN_BOTH_VARIANTS}
     broken, fixed = tmp_path / "broken", tmp_path / "fixed"
     with incidents.installed(lab, cases, "broken"):
-        code, planned = prove(broken, cases)
-        assert (code, set(map(key, planned.weaknesses))) == (1, causes | in_both)
-        tests = [broken / "run" / each.test_file for each in planned.weaknesses if key(each) in causes]
+        proof = prove(broken, cases)
+        assert (proof.code, set(proof.confirmed)) == (1, causes | in_both), proof.output
+        tests = [broken / "run" / proof.confirmed[cause].test_file for cause in sorted(causes)]
         assert failed_tests(broken, tests) == {file.stem for file in tests}
     with incidents.installed(lab, cases, "fixed"):
-        _, planned = prove(fixed, cases)
-        assert set(map(key, planned.weaknesses)) == in_both
+        proof = prove(fixed, cases)
+        assert set(proof.confirmed) == in_both, proof.output
         assert failed_tests(fixed, tests) == set()
 
 
@@ -119,6 +82,6 @@ def overloaded(lab: Lab) -> Iterator[None]:
 def test_an_overloaded_cluster_blames_no_healthy_service(lab: Lab, tmp_path: Path) -> None:
     cases = GROUPS["calls"]
     with incidents.installed(lab, cases, "fixed"), overloaded(lab):
-        code, planned = prove(tmp_path / "run", cases, "pod,rollout")
-    assert (planned.weaknesses, planned.unconfirmed) == ([], [])
-    assert code in (0, 5)
+        proof = prove(tmp_path / "run", cases, "pod,rollout")
+    assert (proof.plan.weaknesses, proof.plan.unconfirmed) == ([], []), proof.output
+    assert proof.code in (0, 5), proof.output

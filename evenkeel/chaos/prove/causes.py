@@ -26,6 +26,7 @@ from evenkeel.report.wording import count
 
 PROPAGATION_S = 2.0  # for a change of the endpoints to reach the proxies
 EXIT_REPORT_S = 3.0  # from a container's exit until the API shows it
+UNQUEUED_S = 3.0  # from the start of a silence, until requests may wait for each other
 MOST = 0.8  # of the failures must fit a cause
 FAILING_SHARE = 0.2  # of the requests, for a service to count as needing its dependency
 FAINT = 10  # fewer failures may be noise that the baseline was too short to show
@@ -81,16 +82,15 @@ class _View:
             requests=requests,
             error=_usual_error(failed),
             is_faint=0 < len(failed) < FAINT,
-            is_ambiguous=requests is not None and self._is_shared(requests),
+            rivals=self._rivals(requests) if requests else frozenset(),
         )
         return replace(sighting, **fields)
 
-    def _is_shared(self, requests: Requests) -> bool:
-        """Return whether another target of the fault may have disturbed these requests."""
-        fault, application = self.trial.fault, self.application
-        if requests.is_users or fault.kind is Stage.SILENT:  # its callers are cut off from each other
-            return requests.is_users and len(fault.targets) > 1
-        return sum(requests.service in application.affected(fault, target) for target in fault.targets) > 1
+    def _rivals(self, requests: Requests) -> frozenset[str]:
+        fault = self.trial.fault
+        if fault.kind is Stage.SILENT and requests.service == self.subject.service:
+            return frozenset()  # its callers are cut off from each other
+        return self.application.suspects(fault, requests.service) - {fault.target_of(self.subject)}
 
     def _summary(self, requests: Requests) -> str:
         return summary(requests, self.trial.failures(requests), self.trial.calls(requests))
@@ -168,7 +168,7 @@ class _Workload(_View):
         yield from self._of_transient([each for each in disturbed if each not in sessions])
 
     def _has_other_cause(self, requests: Requests) -> bool:
-        """Return whether the fault on a node has also hit something else that these requests need."""
+        """Return whether the disrupted node also ran another service that these requests need."""
         if not self.trial.fault.hits_nodes:
             return False
         hit = set(self.application.origins(self.trial.fault, self.trial.fault.targets[0])) - {self.name}
@@ -309,14 +309,8 @@ class _Caller(_View):
         witnesses = [caller] if is_visible else sorted(self.application.callers_of(caller))
         until = self._first_trouble(caller) - PROPAGATION_S
         if requests := next(filter(None, (hanging(trial, each, until) for each in witnesses)), None):
-            yield self._sighting(
-                Kind.MISSING_TIMEOUT,
-                self._names,
-                f"{requests.label} got no response within {HANG_S:g} s",
-                requests,
-                error=ERRORS[Outcome.TIMEOUT],
-                is_ambiguous=requests.service != caller and len(trial.fault.targets) > 1,
-            )
+            evidence = f"{requests.label} got no response within {HANG_S:g} s"
+            yield self._sighting(Kind.MISSING_TIMEOUT, self._names, evidence, requests, error=ERRORS[Outcome.TIMEOUT])
         if not (self.call.expected or is_explained) and (requests := needing(trial, self.call.caller)):
             yield self._sighting(Kind.HIDDEN_DEPENDENCY, self._names, self._summary(requests), requests)
 
@@ -351,9 +345,12 @@ def served(trial: Trial, service: str, until: float = inf) -> Requests | None:
 
 
 def hanging(trial: Trial, service: str, until: float = inf) -> Requests | None:
-    """Return a request that mostly got no response. Only the first count, because a queue may hold up later ones."""
+    """Return a request to the service that mostly got no response in the fault's first seconds.
+
+    Later calls don't count: they may only have queued behind calls that do time out.
+    """
     for requests in trial.of([service]):
-        sent = requests.started_between(trial.in_place, min(until, trial.in_place + 3, trial.lifted - HANG_S))
+        sent = requests.started_between(trial.in_place, min(until, trial.in_place + UNQUEUED_S, trial.lifted - HANG_S))
         if len(sent) >= MIN_CALLS and _mostly(sent, lambda call: outcome(call) is Outcome.TIMEOUT):
             return requests
     return None

@@ -63,5 +63,5 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
                 subject=fault.subject_for(target, origin),
                 requests=requests,
                 is_faint=True,
-                is_ambiguous=len(fault.targets) > 1,
+                rivals=frozenset(fault.targets) - {target},
             )

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.chaos.prove import control_group
 from evenkeel.chaos.prove.model import Application
-from evenkeel.chaos.prove.trial import Trial
+from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.chaos.result import FAIL, PASS, Result
 
 UNUSED = "no request makes that call; add one that does under `probes` in the policy"
@@ -20,7 +21,7 @@ def omission(
 ) -> Untested | None:
     """Return why the absence of a weakness says nothing about the subject, if that is so."""
     callers = application.callers_of(subject.service)
-    relevant = [each for each in trial.requests if each.is_users or each.service in callers]
+    relevant = _reaching(application, trial, subject)
     is_defined = any(each.is_users or (each.target and each.target.functional) for each in relevant)
     if trial.fault.target_of(subject) in trial.unused:
         return Untested(subject, Omission.NOT_MEASURED if is_defined else Omission.UNSUPPORTED, UNUSED)
@@ -32,7 +33,11 @@ def omission(
     ]
     broken = {each for service in trial.restarted for each in application.callers_of(service)}
     gaps = [each for each in relevant if each.service not in broken and trial.gap_s(each) > control_group.MAX_GAP_S]
-    reasons += [f"{each.name} was not measured throughout the fault" for each in gaps if not trial.fault.hits_nodes]
+    # A power cut has probes of its own, which judge the outage and outlast that of the API.
+    cuts_power = trial.fault.hits_nodes and trial.fault.kind is not Scenario.DRAIN
+    reasons += [
+        f"{each.name} was not measured throughout the fault" for each in gaps if each.is_users or not cuts_power
+    ]
     reasons += [
         f"the checks of {name} could not run: {each.problem}" for name, each in trial.work.items() if each.problem
     ]
@@ -52,3 +57,14 @@ def omission(
     is_seen = any(each.is_real for each in relevant) or (subject.scenario is not None and bool(relevant))
     has_own_probes = bool(result.targets) and trial.fault.hits_nodes
     return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)
+
+
+def is_only_reached(application: Application, trial: Trial, subject: Subject) -> bool:
+    """Return whether health checks were all that the subject's service and its callers were sent."""
+    reaching = _reaching(application, trial, subject)
+    return bool(reaching) and not any(each.is_real for each in reaching)
+
+
+def _reaching(application: Application, trial: Trial, subject: Subject) -> list[Requests]:
+    callers = application.callers_of(subject.service)
+    return [each for each in trial.requests if each.is_users or each.service in callers]

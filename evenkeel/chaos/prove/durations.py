@@ -27,6 +27,8 @@ MIN_HOLD_S = 14.0  # the first requests of a silence have all the time that a pr
 MAX_HOLD_S = 65.0
 PROBE_MARGIN_S = 3.0
 MIN_START_TIMEOUT_S = 15.0
+DNS_CACHE_S = 31.0
+"""How long the name of a headless Service may outlive its endpoints. kubeadm lets CoreDNS cache it for 30 s."""
 _UNITS_S = {"h": 3600, "m": 60, "s": 1}
 
 

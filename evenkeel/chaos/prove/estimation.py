@@ -60,7 +60,7 @@ def estimate(
     entries = measurements.merge(profile.measured_dependencies, outcomes, today)
     profile = replace(profile, measured_dependencies=tuple(entries))
     matrix = estimate_matrix(snapshot, profile, scope.service)
-    application = survey(snapshot, profile, scope.rows(matrix))
+    application = survey(snapshot, profile, scope.rows(matrix), "" if scope.service else scope.namespace)
     owners = build_model(snapshot, profile).cluster.owners if matrix.rows else ()
     loads = {owner.reference: owner.load for owner in owners if owner.load is not None}
     if scope.service:

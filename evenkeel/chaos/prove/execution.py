@@ -28,7 +28,7 @@ from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.prove import control_group, durations, experiments, health
-from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S, WATCH_S
+from evenkeel.chaos.prove.durations import DNS_CACHE_S, RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.traffic import Traffic
@@ -40,7 +40,6 @@ BASELINE_TIMEOUT_S = 20.0
 LONG_BASELINE_S = 20.0
 WARM_UP_S = 60.0  # for which a service with new pods may keep failing, before that counts as lasting
 CURE_TIMEOUT_S = 20.0
-DNS_CACHE_S = 3.0
 POLL_S = 0.2
 
 
@@ -145,7 +144,7 @@ class Executor:
                 stack.enter_context(block.opened())
                 block.prepare()
                 if fault.kind is Stage.AWAY_AT_START and block is blocks[-1]:
-                    _hold(block, time.monotonic() + DNS_CACHE_S)
+                    self._wait_until_unreachable(block, application.called_services(fault))
                 block.start()
             if fault.kind in (Stage.SILENT, Stage.SLOW):
                 _hold(block, block.run.times.injection_finished + fault.recovery_s)
@@ -159,6 +158,13 @@ class Executor:
             return result, None, []
         times = structs.replace(runs[0].times, rollback_started=min(each.times.rollback_started for each in runs))
         return result, times, unused
+
+    def _wait_until_unreachable(self, block: Block, services: Sequence[str]) -> None:
+        """Wait until no proxy or resolver can lead a starting pod to these Services."""
+        for _ in attempts(DNS_CACHE_S, POLL_S):
+            block.run.monitor.check()
+            if all(map(self.traffic.is_unreachable, services)):
+                return
 
     def _pause_before_rollback(self, fault: PlannedFault) -> None:
         """Keep the outages of a rollout and of its rollback apart, or they would count as one long outage."""
@@ -181,6 +187,8 @@ class Executor:
 
     def _outage_over(self, times: FaultTimes, limit_s: float) -> str:
         for each in self.traffic.requests():
+            if each.history.problem:
+                return f"{each.name} is no longer measured: {each.history.problem}"
             if (outage_s := outages.failing_s(each.history.between(times.injected, inf))) > limit_s:
                 return f"{each.name} has been out for {outage_s:.1f} s"
         return ""

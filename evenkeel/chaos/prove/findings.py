@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 
@@ -43,11 +43,13 @@ class Findings:
     weaknesses: list[Weakness] = field(default_factory=list)
     suspected: dict[Subject, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
     alone: set[Subject] = field(default_factory=set)  # these must not share a fault any more
+    only_reached: set[str] = field(default_factory=set)  # tested services that nothing but health checks has reached
     overloads: int = 0
     _unconfirmed: list[Weakness] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)
     _served: dict[tuple[str, str], str] = field(default_factory=dict)
     _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
+    _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))  # targets, by their shared fault
     _attempts: Counter[Subject] = field(default_factory=Counter)
     _measured_cells: dict[Subject, Cell] = field(default_factory=dict)
 
@@ -146,7 +148,7 @@ class Findings:
             subject = sighting.subject
             if known := self._known(sighting.weakness):
                 known.experiments.extend(sighting.weakness.experiments)
-            elif sighting.is_predicted and not sighting.is_ambiguous:
+            elif sighting.is_predicted and not sighting.rivals:
                 self._confirm(application, sighting)
             elif self._attempts[subject] < MAX_ATTEMPTS:
                 self.suspected.setdefault(subject, []).append(sighting)
@@ -177,15 +179,15 @@ class Findings:
         verdicts = [self._results[-1].verdict]
         for earlier in self.suspected.pop(subject, []):
             again = next((each for each in seen if _is_same(each.weakness, earlier.weakness)), None)
-            if again is None and earlier.is_ambiguous and omission is None:
-                continue  # it was due to another target
+            if again is None and omission is None and self._may_be_of_rival(earlier, is_clear=not seen):
+                continue
             if again is None:
                 doubt = f"its repetition showed nothing, because {omission.reason}" if omission else NOT_REPEATED
                 self._unconfirmed.append(replace(earlier.weakness, doubt=doubt))
                 verdicts.append(UNKNOWN if self._known(earlier.weakness) is None else PASS)
             elif self._known(earlier.weakness) is None:
                 is_symptom = again.weakness.kind is WeaknessKind.FAILED_REQUESTS
-                best = earlier if is_symptom and not earlier.is_ambiguous else again
+                best = earlier if is_symptom and not earlier.rivals else again
                 best = dataclasses.replace(best, watch_s=earlier.watch_s)
                 self._confirm(application, _with_experiments(best, earlier.weakness.experiments))
         self.suspect(application, seen)
@@ -200,11 +202,18 @@ class Findings:
         if omission and not seen:
             self.unmeasured[subject] = omission
         else:
+            self.only_reached.update([subject.service] if coverage.is_only_reached(application, trial, subject) else [])
             revision = application.revision(subject)
             self.tested[subject] = Tested(
                 subject=subject, at=model.timestamp(), verdict=merge(verdicts), revision=revision
             )
         self._skip_pointless(application, trial, subject)
+
+    def _may_be_of_rival(self, earlier: Sighting, *, is_clear: bool) -> bool:
+        """Note whether a target of a shared fault showed nothing alone. Return whether a rival may be to blame."""
+        cleared = self._cleared[earlier.weakness.experiments[0]]
+        cleared.update([own_target(earlier.subject)] if is_clear else [])
+        return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)
 
     def _skip_pointless(self, application: Application, trial: Trial, subject: Subject) -> None:
         """Leave out the stages that can show nothing, given what is known by now."""

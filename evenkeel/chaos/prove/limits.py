@@ -1,12 +1,15 @@
-"""Turns the cells that a fault has measured over their limit into weaknesses."""
+"""Turns the outages that a fault has measured over their limit into weaknesses."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from math import inf
 
 from msgspec.structs import replace
 
-from evenkeel.base.result.plan import Weakness, WeaknessKind
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
+from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.trial import Sighting, Trial
@@ -17,10 +20,12 @@ WAIVED_CELL = "the policy"  # it accepts one scenario's outage, and not that of 
 def exceeded(
     application: Application, trial: Trial, outcomes: Sequence[CellOutcome], sightings: Collection[Sighting]
 ) -> Iterator[Sighting]:
-    """Yield the services that were out for too long, unless a weakness or a service that they need explains it."""
+    """Yield the outages that were too long, unless a weakness, or the outage of a dependency, explains them."""
     over = {each.subject.service: each for each in outcomes if each.measurement and each.measurement.over_limit}
     explained = {*over, *(each.weakness.service for each in sightings)}
     fault = trial.fault
+    if fault.scenario is not None and not fault.hits_nodes:
+        yield from _of_journeys(application, trial, fault.scenario, explained)
     for name, outcome in over.items():
         if not application.is_root(name, explained) or any(each.weakness.service == name for each in sightings):
             continue
@@ -29,17 +34,38 @@ def exceeded(
         impact, condition = outcome.measurement.impact, outcome.cell.scenario.traits.condition
         evidence = f"{impact.share:.0%} of its requests fail for {impact.seconds:.0f} s if {condition}"
         evidence += f"; the limit is {limit_s:g} s"
-        targets = [each for each in fault.targets if fault.hits_nodes or name in application.affected(fault, each)]
-        for target in targets:
-            weakness = Weakness(
-                WeaknessKind.LIMIT_EXCEEDED, name, "", evidence, application.services[name].row.workloads[0]
-            )
+        weakness = _weakness(application, name, evidence)
+        suspects = application.suspects(fault, "" if fault.hits_nodes else name)
+        for target in sorted(suspects):
             is_predicted = outcome.measurement.estimate.exceeds_limit
             yield Sighting(
                 weakness=replace(weakness, accepted_by=WAIVED_CELL if is_predicted and outcome.cell.waived else ""),
                 subject=outcome.subject if fault.hits_nodes else fault.subject_for(target, target),
                 requests=max(trial.of([name]), key=lambda each: len(trial.failures(each)), default=None),
-                is_ambiguous=len(targets) > 1,
+                rivals=suspects - {target},
                 is_predicted=is_predicted,
                 limit_s=limit_s,
             )
+
+
+def _of_journeys(application: Application, trial: Trial, scenario: Scenario, explained: set[str]) -> Iterator[Sighting]:
+    """A journey has no tier. It may be out for as long as any service that the target disturbs."""
+    fault = trial.fault
+    for requests in (each for each in trial.requests if each.journey and trial.failures(each)):
+        outage_s = outages.failing_s(trial.calls(requests))
+        for target in (each for each in fault.targets if explained.isdisjoint(application.affected(fault, each))):
+            cells = [application.cell(Subject(name, scenario)) for name in application.affected(fault, target)]
+            limits = [inf if cell.allowed_s is None or cell.waived else cell.allowed_s for cell in cells if cell]
+            if outage_s > max(limit_s := max(limits, default=inf), outages.RESOLUTION_S):
+                evidence = f"{requests.name} fails for {outage_s:.0f} s if {scenario.traits.condition}"
+                yield Sighting(
+                    weakness=_weakness(application, target, f"{evidence}; the limit is {limit_s:g} s"),
+                    subject=fault.subject_for(target, target),
+                    requests=requests,
+                    rivals=frozenset(fault.targets) - {target},
+                    limit_s=limit_s,
+                )
+
+
+def _weakness(application: Application, service: str, evidence: str) -> Weakness:
+    return Weakness(WeaknessKind.LIMIT_EXCEEDED, service, "", evidence, application.services[service].row.workloads[0])

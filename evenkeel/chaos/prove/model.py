@@ -98,6 +98,10 @@ class Application:
         cells = [Subject(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault]
         return list(dict.fromkeys([*(call.subject(stage) for call in self.calls for stage in Stage), *own, *cells]))
 
+    def has_call(self, subject: Subject) -> bool:
+        """Return whether the call that `subject` names is known."""
+        return any(call.ends == (subject.service, subject.dependency) for call in self.calls)
+
     def call(self, subject: Subject) -> Call:
         """Return the call that `subject` names. Raises `KeyError` if there is none."""
         return {call.ends: call for call in self.calls}[subject.service, subject.dependency]
@@ -157,6 +161,10 @@ class Application:
         hit = {workload for origin in origins for workload in self.services[origin].row.workloads}
         origins |= {name for name, service in self.services.items() if hit.intersection(service.row.workloads)}
         return {each for origin in origins for each in self.callers_of(origin)}
+
+    def suspects(self, fault: PlannedFault, service: str) -> frozenset[str]:
+        """Return the fault's targets that may disturb requests to a service. Without one, that is all of them."""
+        return frozenset(each for each in fault.targets if not service or service in self.affected(fault, each))
 
     def called_services(self, fault: PlannedFault) -> list[str]:
         """Return the NAMESPACE/NAME of the Services through which the fault's subjects call their dependencies."""

@@ -228,6 +228,7 @@ class PlanRun:
             was_interrupted=was_interrupted,
         )
         result = with_checks(result, list(peak_load.checks(offered, result)))
+        known = len(self.findings.weaknesses)
         self.findings.add(application, fault, result, trial)
         results = self.findings.experiments
         if trial is not None:
@@ -237,17 +238,24 @@ class PlanRun:
         self._replanner.learn_from(fault, time.monotonic() - started if is_typical else None)
         if trial is not None:
             logger.info("fault %d: processes waited for a CPU %.0f%% of the time", len(results), 100 * trial.cpu_wait)
-        progress.report(f"fault {len(results)}: {shorten(self._outcome(results), REASON_WIDTH, placeholder=' …')}")
+        outcome = shorten(self._outcome(results, known), REASON_WIDTH, placeholder=" …")
+        progress.report(f"fault {len(results)}: {outcome}")
         return results[-1]
 
-    def _outcome(self, results: Sequence[Result]) -> str:
+    def _outcome(self, results: Sequence[Result], known: int) -> str:
+        """Describe the latest fault, before which `known` weaknesses were confirmed."""
+
         def shown_now(weaknesses: Iterable[Weakness]) -> str:
             return ", ".join(
                 f"{each.kind} in {each.service}" for each in weaknesses if len(results) - 1 in each.experiments
             )
 
         suspected = (each.weakness for sightings in self.findings.suspected.values() for each in sightings)
-        shown = {"confirmed": shown_now(self.findings.weaknesses), "to be repeated": shown_now(suspected)}
+        shown = {
+            "confirmed": shown_now(self.findings.weaknesses[known:]),
+            "to be repeated": shown_now(suspected),
+            "seen again": shown_now(self.findings.weaknesses[:known]),
+        }
         reason = "" if results[-1].verdict is PASS else f": {bare_reason(results[-1])}"
         return (
             "; ".join(f"{state}: {names}" for state, names in shown.items() if names)

@@ -65,7 +65,7 @@ def _options(
         try:
             targets = targets_for(application, subject)
         except UnsupportedError as error:
-            is_down = application.services[subject.service].row.down_reason
+            is_down = subject.service in application.services and application.services[subject.service].row.down_reason
             untested.append(Untested(subject, Omission.REFUSED if is_down else Omission.UNSUPPORTED, str(error)))
             continue
         if reason := constraints.unavailable.get(subject.kind):

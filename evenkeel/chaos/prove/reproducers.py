@@ -12,7 +12,7 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness
 from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.prove import causes, durations, execution, experiments
+from evenkeel.chaos.prove import causes, durations, experiments
 from evenkeel.chaos.prove.model import Application, Service
 from evenkeel.chaos.prove.trial import Sighting
 from evenkeel.report.plan import describe_weakness, remedy
@@ -91,6 +91,9 @@ def _app(service: Service) -> str:
 
 
 def _body(application: Application, sighting: Sighting, settings: Settings) -> list[str]:
+    if sighting.weakness.kind is Kind.LIMIT_EXCEEDED and sighting.requests is None:
+        hit = application.services[sighting.subject.service]
+        return [_call("assert_survives", experiments.FAULTS[sighting.subject.kind][0], app=_app(hit))]
     within, after = _assertions(application, sighting)
     lines = _fault(application, sighting, within)
     lines += [f"time.sleep({sighting.watch_s:.0f})  # the damage shows late"] if sighting.watch_s else []
@@ -130,7 +133,7 @@ def _fault(application: Application, sighting: Sighting, within: list[str]) -> l
     away = _call("patched", patched, experiments.NO_ENDPOINTS, app=_app(application.services[subject.dependency]))
     wait_s = durations.start_timeout_s(service)
     restart = _block(fault, within or [f"time.sleep({wait_s:.0f})", "fault.stop()"])
-    return _block(away, [f"time.sleep({execution.DNS_CACHE_S:.0f})  # until no resolver has its addresses", *restart])
+    return _block(away, [f"time.sleep({durations.DNS_CACHE_S:.0f})  # DNS may cache its addresses", *restart])
 
 
 def _assertions(application: Application, sighting: Sighting) -> tuple[list[str], list[str]]:
@@ -151,8 +154,6 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     if kind in (Kind.STATE_LOST, Kind.MISSING_TIMEOUT):
         return [], [recovers, f"assert {json.dumps(sighting.error)} not in client.errors"]
     if kind is Kind.LIMIT_EXCEEDED:
-        if sighting.requests is None:
-            return [], []
         return ["fault.wait_for_recovery()", recovers], [f"assert client.max_outage_s <= {sighting.limit_s:g}"]
     if kind is Kind.READY_TOO_EARLY and (subject.scenario is Scenario.POD or service.replicas < 2):
         waits = ["fault.wait_for_recovery(within_s=300)", f"time.sleep({causes.PROPAGATION_S:.0f})"]

@@ -13,10 +13,11 @@ def measure(application: Application, trial: Trial, call: Call) -> DependencyOut
     defined = [each for each in trial.of([call.caller]) if each.target is not None and each.target.functional]
     recovers = Recovery.NO if call.caller in trial.restarted else Recovery.UNKNOWN
     sent = [(each, each.started_between(trial.in_place, trial.lifted)) for each in (*defined, *trial.of([""]))]
-    if requests := causes.hanging(trial, call.caller) or causes.needing(trial, call.caller):
+    hanging = causes.hanging(trial, call.caller)
+    if requests := hanging or causes.needing(trial, call.caller):
         if requests.is_users and len(trial.fault.targets) > 1:
             return None
-        response = Response.HANGS if causes.hanging(trial, call.caller) else Response.FAILS
+        response = Response.HANGS if hanging else Response.FAILS
         evidence = causes.summary(requests, trial.failures(requests), trial.calls(requests))
         recovers = recovers if call.caller in trial.failing else Recovery.YES
     elif defined and all(calls and all(each.ok for each in calls) for _, calls in sent):

@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Row, Strength
+from evenkeel.chaos.context.application import DAEMON_SET
 from evenkeel.chaos.prove.model import KUBERNETES_API, MAX_TARGETS, Application, Call, Service
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.snapshot.snapshot import Snapshot
@@ -22,9 +23,10 @@ STARTS_PER_CPU = 1.5
 MAX_STARTUP_S = 120.0  # a pod that was unready for a moment seems to have taken until then to start
 
 
-def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row]) -> Application:
-    """Return the application that consists of `rows` of the snapshot's matrix, without its calls."""
+def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], namespace: str = "") -> Application:
+    """Return the application, without its calls: `rows` of the snapshot's matrix, and the DaemonSets of `namespace`."""
     cluster = build_model(snapshot, profile).cluster
+    rows = [*rows, *_daemon_rows(cluster.backends, namespace, {row.name for row in rows})]
     backends = {name: backend for backend in cluster.backends if not backend.subset_of for name in _names(backend)}
     nodes = [] if cluster.unknown_nodes else list(cluster.state.nodes.values())
     # The pods may all land on one node. Those of kind, which share a machine, each report all of its CPUs.
@@ -41,6 +43,13 @@ def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row]) -> Applica
         control_planes=frozenset(node.name for node in nodes if node.node.control_plane),
         detection_s=cluster.timings.node_grace_period_s,
     )
+
+
+def _daemon_rows(backends: Iterable[Backend], namespace: str, taken: Collection[str]) -> Iterator[Row]:
+    """Yield a row without cells for each DaemonSet that no Service selects, because the matrix has none."""
+    for backend in (each for each in backends if each.pods and not each.services and row_name(each) not in taken):
+        if (reference := backend.workloads[0].reference).startswith(f"{DAEMON_SET} {namespace}/"):
+            yield Row(name=row_name(backend), workloads=[reference], probed_as="")
 
 
 def _names(backend: Backend) -> list[str]:

@@ -19,7 +19,9 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
     Raises:
         UnsupportedError: There is none.
     """
-    service = application.services[subject.service]
+    service = application.services.get(subject.service)
+    if service is None or (subject.stage and not application.has_call(subject)):
+        raise UnsupportedError("it has disappeared during the run")
     if service.unsupported_reason:
         raise UnsupportedError(service.unsupported_reason)
     if subject.kind in (Stage.GONE, Stage.AWAY_AT_START):

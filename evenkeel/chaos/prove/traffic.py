@@ -7,6 +7,7 @@ import time
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
+from math import inf
 
 from msgspec.structs import replace
 
@@ -133,8 +134,16 @@ class Traffic:
 
     def unready(self) -> set[str]:
         """Return the services that have a pod which is neither Ready nor terminating."""
-        waiting = (pod for pod in self.pods() if not pod.is_ready and pod.deleted > time.monotonic())
-        return {service for pod in waiting for service in pod.services}
+        with self._follower.lock:
+            waiting = (pod for pod in self._lives.lives.values() if not pod.is_ready and pod.deleted == inf)
+            return {service for pod in waiting for service in pod.services}
+
+    def is_unreachable(self, service: str) -> bool:
+        """Return whether new connections to a Service, named NAMESPACE/NAME, are known to fail by now."""
+        sent = [
+            each for each in self.requests() if each.is_stateless and each.target and each.target.service == service
+        ]
+        return bool(sent) and all(each.has_gone_down for each in sent)
 
     def wait_until_steady(self, services: Collection[str], timeout_s: float, *, since: float = 0.0) -> None:
         """Wait until the services are Ready, their requests succeed, and all calls from before `since` have ended.

@@ -73,6 +73,11 @@ class Requests:
         """Whether several of the latest calls have failed, and no steady period has followed."""
         return not self.is_steady and sum(not call.ok for call in self._latest(2 * STEADY_S)) >= MIN_CALLS
 
+    @property
+    def has_gone_down(self) -> bool:
+        """Whether all of the latest calls have failed, and an earlier one has not."""
+        return any(call.ok for call in self.history.calls) and not any(call.ok for call in self._latest(STEADY_S))
+
 
 def outcome(call: Call) -> Outcome:
     """Return a probe's outcome, which is `OK` for a late success too. That of any other call is `OTHER`."""
@@ -145,7 +150,7 @@ class Sighting:
     error: str = ""  # their most frequent one
     lasts: bool = False  # they kept failing
     is_faint: bool = False  # so few failed that its repetition needs a longer baseline
-    is_ambiguous: bool = False  # another target of the same fault may be to blame
+    rivals: frozenset[str] = frozenset()  # the other targets of the same fault that may be to blame
     is_predicted: bool = False  # the estimate says the same, which takes the place of a repetition
     watch_s: float = 0.0  # how long after the cluster's recovery it showed, if later than usual
     limit_s: float = 0.0

@@ -104,6 +104,31 @@ def test_the_targets_of_a_fault_that_can_not_tell_them_apart_are_tested_again_al
     assert not run.findings.unconfirmed()
 
 
+def test_what_only_a_shared_fault_shows_is_not_confirmed_and_no_pass() -> None:
+    def record(planned: PlannedFault) -> Trial:
+        work = {"buy": Settlement(19, 4 * (len(planned.targets) > 1), "")}
+        return trial(planned, requests(WEB), requests(API), journey(), work=work)
+
+    run = Rehearsal(PAIR, ROLLOUT).run(record)
+    assert (len(run.faults), kinds(run), run.exit_code) == (3, ([], [WeaknessKind.WORK_LOST]), 5)
+
+
+def test_a_journey_that_fails_with_a_single_pod_casts_no_doubt_on_the_other_targets() -> None:
+    shop = application(service(WEB, cell(ROLLOUT), replicas=2), service(DB, cell(ROLLOUT)))
+    sent = requests(WEB), requests(DB)
+    run = Rehearsal(shop, ROLLOUT).run(lambda each: trial(each, *sent, journey(*[BLIP] * (DB in each.targets))))
+    assert (len(run.faults), kinds(run), run.exit_code) == (2, ([], []), 0)
+
+
+@pytest.mark.parametrize("gone", ["services", "calls"])
+def test_a_suspect_that_disappears_before_its_repetition_stays_unconfirmed(gone: str) -> None:
+    shop = application(service(WEB), service(DB), calls=f"{WEB}>{DB}")
+    run = Rehearsal(shop, Stage.SILENT).run(shows(requests(WEB, hanging(1, 20))), time_for=1)
+    run.application = dataclasses.replace(shop, calls=[], services={} if gone == "services" else shop.services)
+    run.run(shows())
+    assert (len(run.faults), kinds(run), run.exit_code) == (1, ([], [WeaknessKind.MISSING_TIMEOUT]), 5)
+
+
 def test_calls_that_shared_a_fault_in_which_a_journey_failed_are_blocked_again_alone() -> None:
     shop = dataclasses.replace(CALLERS, calls=[dataclasses.replace(each, expected=False) for each in CALLERS.calls])
     run = Rehearsal(shop, Stage.SILENT).run(
@@ -174,6 +199,18 @@ def test_an_outage_over_the_limit_is_confirmed(estimate_s: float, faults: int) -
     assert (kinds(run), len(run.faults), run.exit_code) == (([WeaknessKind.LIMIT_EXCEEDED], []), faults, 1)
 
 
+@pytest.mark.parametrize(
+    ("caller_limit_s", "found"), [(10, [WeaknessKind.LIMIT_EXCEEDED]), (20, []), (None, [])], ids=str
+)
+def test_a_journey_may_be_out_only_as_long_as_a_disturbed_service(
+    caller_limit_s: float | None, found: list[WeaknessKind]
+) -> None:
+    web, db = service(WEB, cell(Scenario.POD, allowed_s=caller_limit_s)), service(DB, cell(Scenario.POD, allowed_s=5))
+    run = Rehearsal(application(web, db, calls=f"{WEB}>{DB}"), Scenario.POD)
+    run.run(lambda planned: trial(planned, journey(*[Failing(0, 14)] * (DB in planned.targets))))
+    assert kinds(run) == (found, [])
+
+
 @pytest.mark.parametrize(("is_node_waived", "code"), [(True, 0), (False, 1)])
 def test_a_waived_cell_does_not_accept_the_outage_of_another(is_node_waived: bool, code: int) -> None:
     pod = cell(Scenario.POD, Effect.OUT, seconds=14, allowed_s=5, waived=True)
@@ -209,6 +246,17 @@ def with_history(sent: Requests, **fields: Any) -> Requests:
 def test_a_gap_in_the_measurement_is_no_pass(record: Callable[[PlannedFault], Trial | None]) -> None:
     run = Rehearsal(application(service(WEB, cell(Scenario.POD))), Scenario.POD).run(record)
     assert ([each.omission for each in run.untested], run.exit_code) == ([Omission.NOT_MEASURED], 5)
+
+
+def test_a_gap_in_a_drain_is_no_pass() -> None:
+    run = Rehearsal(application(service(WEB, cell(Scenario.DRAIN))), Scenario.DRAIN)
+    assert run.run(shows(requests(WEB), requests(WEB, reuse=True, stalls=[(3, 9)]))).exit_code == 5
+
+
+def test_a_service_that_only_health_checks_have_reached_is_pointed_out() -> None:
+    shop = application(*(service(name, cell(Scenario.POD)) for name in (WEB, API, DB)), calls=f"{WEB}>{DB}")
+    run = Rehearsal(shop, Scenario.POD).run(shows(requests(WEB), health_checks(API), health_checks(DB)))
+    assert (run.findings.only_reached, len(prove_text.notes(run.findings, []))) == ({API}, 1)
 
 
 def test_work_that_a_drain_lost_is_no_pass() -> None:

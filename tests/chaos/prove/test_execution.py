@@ -15,9 +15,10 @@ from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove import execution, health
 from evenkeel.chaos.prove.execution import Executor
 from evenkeel.chaos.prove.late_damage import LateDamage
+from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import Requests
 from tests.chaos.prove.applications import application, service
-from tests.chaos.prove.trials import END, Failing, fault, requests, trial
+from tests.chaos.prove.trials import END, START, Failing, fault, requests, trial
 from tests.report.measurements import experiment
 
 WEB, API, DB = "shop/web", "shop/api", "shop/db"
@@ -49,6 +50,20 @@ def test_only_a_caller_that_the_fault_has_broken_is_restarted(restarted: list[st
     _, recorded = running.run(SHOP, KILL, running.settings)
     assert recorded is not None
     assert (restarted, recorded.restarted, running.broken) == (["web"], {WEB: False}, {WEB})
+
+
+@pytest.mark.parametrize(
+    ("sent", "is_known"),
+    [
+        pytest.param([requests(DB, Failing(30))], True, id="it fails"),
+        pytest.param([requests(DB, Failing(30)), requests(DB, reuse=True)], True, id="only old connections work"),
+        pytest.param([requests(DB, Failing(30, 38), Failing(38.5))], False, id="one resolver still knows it"),
+        pytest.param([requests(DB, Failing(START))], False, id="it never worked"),
+        pytest.param([requests(API, Failing(30))], False, id="nobody calls it"),
+    ],
+)
+def test_a_dependency_counts_as_away_only_once_new_connections_fail(sent: list[Requests], is_known: bool) -> None:
+    assert Traffic.is_unreachable(MagicMock(requests=lambda: sent), DB) is is_known
 
 
 def test_nothing_is_restarted_or_judged_after_an_interrupt(restarted: list[str]) -> None:

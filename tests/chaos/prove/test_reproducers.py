@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove import experiments, reproducers
@@ -62,6 +63,11 @@ def test_the_errors_of_an_application_do_not_become_code(hostile: str) -> None:
         return [type(node) for node in ast.walk(ast.parse(generated.encode()))]
 
     assert shape(hostile) == shape("status 401")
+
+
+def test_an_outage_that_no_client_of_the_run_has_measured_gets_a_test_that_can_fail() -> None:
+    calls = calls_of_chaos(ast.parse(source(WeaknessKind.LIMIT_EXCEEDED, Scenario.NODE)))
+    assert [name for name, _ in calls] == ["assert_survives"]
 
 
 def test_a_journey_is_found_from_the_folder_of_the_test() -> None:

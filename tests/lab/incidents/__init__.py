@@ -45,6 +45,11 @@ CAUSES = {
 IN_BOTH_VARIANTS = {"worker-loses-job": ("work-lost", "c13-redis", "")}  # its queue has no disk
 
 
+def environment(lab: Lab) -> dict[str, str]:
+    """Return the variables for a run of `prove` or its tests."""
+    return {"COLUMNS": "80", "JOBS_URL": str(lab.node_port_url(JOBS_NODE_PORT))}
+
+
 def write_policy(directory: Path, cases: Collection[str]) -> Path:
     """Write what no default can know: the slow request of one case, and the journey of another."""
     policy: dict[str, object] = {"extends": "lab", "budgets": {"F-01": {"app": LIMIT_S}, "F-26": {"app": LIMIT_S}}}
