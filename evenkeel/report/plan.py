@@ -72,7 +72,7 @@ _WEAKNESSES = {
         "Run its test with `--pod-logs`, and read the logs.",
     ),
     WeaknessKind.LIMIT_EXCEEDED: (
-        "Outage over the limit: {service} fails for longer than its tier allows.",
+        "Outage over the limit: requests fail for longer than their tier allows when {service} is disrupted.",
         "Add a replica or shorten its start, or give it a tier that allows this.",
     ),
 }

@@ -24,7 +24,8 @@ def omission(
     relevant = _reaching(application, trial, subject)
     is_defined = any(each.is_users or (each.target and each.target.functional) for each in relevant)
     if trial.fault.target_of(subject) in trial.unused:
-        return Untested(subject, Omission.NOT_MEASURED if is_defined else Omission.UNSUPPORTED, UNUSED)
+        is_missed = is_defined and subject.stage is Stage.SILENT  # a caller that only receives has nothing to delay
+        return Untested(subject, Omission.NOT_MEASURED if is_missed else Omission.UNSUPPORTED, UNUSED)
     reasons = [bare_reason(result)] if result.verdict not in (PASS, FAIL) else []
     reasons += [
         f"requests to {each or 'the application'} failed before the fault"
@@ -57,6 +58,13 @@ def omission(
     is_seen = any(each.is_real for each in relevant) or (subject.scenario is not None and bool(relevant))
     has_own_probes = bool(result.targets) and trial.fault.hits_nodes
     return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)
+
+
+def may_have_been_starved(application: Application, trial: Trial, subject: Subject) -> bool:
+    """Return whether a call may have been unused only because another target of the fault held up its caller's work."""
+    is_unused = len(trial.fault.targets) > 1 and trial.fault.target_of(subject) in trial.unused
+    is_fed = not application.services[subject.service].app.service or len(application.callers_of(subject.service)) > 1
+    return is_unused and is_fed and not any(each.is_real for each in trial.of([subject.service]))
 
 
 def is_only_reached(application: Application, trial: Trial, subject: Subject) -> bool:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from math import inf
 
 from evenkeel.base.result.matrix import Effect, Scenario
-from evenkeel.base.result.plan import Stage
+from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.prove.model import Application, PlannedFault, Service
 
 OVERHEAD_S = 5.0
@@ -24,7 +24,7 @@ MIN_OBSERVATION_S = 10.0
 MAX_NODE_OBSERVATION_S = 460.0  # as in the faults that cut the power of a worker or a zone
 MAX_CONTROL_PLANE_OBSERVATION_S = 90.0
 MIN_HOLD_S = 14.0  # the first requests of a silence have all the time that a probe pod waits
-MAX_HOLD_S = 65.0
+MAX_HOLD_S = 100.0
 PROBE_MARGIN_S = 3.0
 MIN_START_TIMEOUT_S = 15.0
 DNS_CACHE_S = 31.0
@@ -43,8 +43,9 @@ def with_duration(application: Application, fault: PlannedFault, slowdown: float
 
 
 def hold_s(caller: Service) -> float:
-    """Return for how long a call is slow or silent: until the caller's own probes can have failed."""
-    return min(MAX_HOLD_S, max(MIN_HOLD_S, caller.probe_s + PROBE_MARGIN_S))
+    """Return for how long a call is slow or silent: until the caller's probes can have failed, unless too patient."""
+    holds_s = (probe_s + PROBE_MARGIN_S for probe_s in caller.probes_s)
+    return max([MIN_HOLD_S, *(each for each in holds_s if each <= MAX_HOLD_S)])
 
 
 def start_timeout_s(service: Service) -> float:
@@ -62,6 +63,14 @@ def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
     return {call.caller for call in application.calls if call.breaks_caller and call.dependency in hit}
 
 
+def _away_s(application: Application, subject: Subject) -> float:
+    """A caller that can't serve without its dependency need not start without it either, but only try to."""
+    caller = application.services[subject.service]
+    if application.call(subject).serves:
+        return start_timeout_s(caller)
+    return max(MIN_START_TIMEOUT_S, caller.start_s + caller.stop_s)
+
+
 def _outages_s(application: Application, fault: PlannedFault) -> list[float | None]:
     """Return the estimated outages of the cells that the fault tests; None for one that does not end by itself."""
     cells = filter(None, map(application.cell, fault.subjects))
@@ -74,7 +83,7 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
     if fault.kind in (Stage.SILENT, Stage.SLOW):
         return max(map(hold_s, callers)), 2.0
     if fault.kind is Stage.AWAY_AT_START:
-        return max(map(start_timeout_s, callers)), 2.0 * len(fault.targets)
+        return max(_away_s(application, subject) for subject in fault.subjects), 2.0 * len(fault.targets)
     outages_s = _outages_s(application, fault)
     outage_s = max((seconds for seconds in outages_s if seconds is not None), default=0.0)
     hit = [application.services[name] for target in fault.targets for name in application.origins(fault, target)]

@@ -33,14 +33,15 @@ from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import STEADY_S, Trial
-from evenkeel.chaos.result import PASS, Result, Target, parse_timestamp
+from evenkeel.chaos.result import PASS, Result, Target, checked, parse_timestamp
 from evenkeel.kube.clusters.cluster import ClusterError
 
 BASELINE_TIMEOUT_S = 20.0
 LONG_BASELINE_S = 20.0
-WARM_UP_S = 60.0  # for which a service with new pods may keep failing, before that counts as lasting
+WARM_UP_S = 60.0  # for which a service with new containers may keep failing, before that counts as lasting
 CURE_TIMEOUT_S = 20.0
 POLL_S = 0.2
+UNFINISHED = "the rollout did not finish in time; see why its new pods are not Ready"
 
 
 @dataclass
@@ -82,7 +83,7 @@ class Executor:
                 return result, None
             contention = starvation.contention([*cpu_usage, traffic.context.cluster.cpu_usage()])
             healthy = min(times.healthy, time.monotonic())
-            self._watch(application, fault, healthy, max(WATCH_S, watch_s))
+            self._watch(application, fault, times.injected, healthy, max(WATCH_S, watch_s))
             requests = traffic.requests()
             trial = Trial(
                 fault=fault,
@@ -151,6 +152,8 @@ class Executor:
                 unused = _unused(block, fault)
             else:
                 block.wait_for_recovery()
+                if fault.kind is Scenario.ROLLOUT and not block.run.recovered:
+                    block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
                 self._pause_before_rollback(fault)
         result = _merged([collection.of_block(block.run).result() for block in blocks])
         runs = [block.run for block in blocks]
@@ -193,7 +196,9 @@ class Executor:
                 return f"{each.name} has been out for {outage_s:.1f} s"
         return ""
 
-    def _watch(self, application: Application, fault: PlannedFault, healthy: float, watch_s: float) -> None:
+    def _watch(
+        self, application: Application, fault: PlannedFault, injected: float, healthy: float, watch_s: float
+    ) -> None:
         """Keep watching after the cluster is healthy, and then until the requests succeed or are given up."""
         progress.report("watching for late damage")
         time.sleep(max(0.0, healthy + watch_s - time.monotonic()))
@@ -203,8 +208,12 @@ class Executor:
         awaited = application.affected(fault) - self.broken - known
         awaited |= set() if known or "" in self.broken else {""}
         self.traffic.wait_until_steady(awaited, healthy + RESPOND_WITHIN_S - time.monotonic(), since=healthy)
-        if replaced := awaited & _replaced(application, fault):
-            self.traffic.wait_until_steady(replaced, healthy + WARM_UP_S - time.monotonic(), since=healthy)
+        started = (pod.services for pod in self.traffic.pods() if max([pod.created, *pod.restarts]) >= injected)
+        if starting := awaited & self.traffic.failing() & set[str]().union(*started):
+            start_s = max(WARM_UP_S, *(durations.start_timeout_s(application.services[name]) for name in starting))
+            self.traffic.wait_until_steady(starting, healthy + start_s - time.monotonic(), since=healthy)
+            if starting.isdisjoint(self.traffic.failing()):  # the time of their callers begins only now
+                self.traffic.wait_until_steady(awaited, RESPOND_WITHIN_S, since=healthy)
 
     def _repair(self, application: Application, trial: Trial) -> dict[str, bool]:
         affected = application.affected(trial.fault)
@@ -231,7 +240,9 @@ class Executor:
             progress.report(f"restarting what does not recover by itself: {', '.join(roots)}")
             restarted = run_concurrently(partial(self._restart, application), roots)
             done = [name for name in roots if restarted[name]]
-            traffic.wait_until_steady(left, CURE_TIMEOUT_S if done else 0, since=time.monotonic())
+            now = time.monotonic()
+            traffic.wait_until_steady(done, WARM_UP_S, since=now)
+            traffic.wait_until_steady(left, CURE_TIMEOUT_S if traffic.failing().isdisjoint(done) else 0, since=now)
             left &= traffic.failing()
             helped |= {name: name not in left for name in done}
         self.broken |= left
@@ -257,15 +268,11 @@ def _hold(block: Block, until: float) -> None:
 
 
 def _unused(block: Block, fault: PlannedFault) -> list[str]:
-    victim = block.run.victim
+    if block.run.times.proven == inf:
+        return list(fault.targets)
     with suppress(ClusterError):
-        states = edge_filters.read_states(block.run.context, victim)
-        return [
-            target
-            for number, (target, edge) in enumerate(zip(fault.targets, victim.edges, strict=True))
-            if not edge_filters.hit_packets(states, number)
-            if not any(each.peer in edge.destinations for pod in states.values() for each in pod.connections)
-        ]
+        states = edge_filters.read_states(block.run.context, block.run.victim)
+        return [target for number, target in enumerate(fault.targets) if not edge_filters.hit_packets(states, number)]
     return []
 
 

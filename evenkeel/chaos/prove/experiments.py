@@ -113,7 +113,8 @@ def _timed(experiment: Experiment, planned: PlannedFault, settings: Settings, re
     shortest_s, longest_s = experiment.observe_s
     wanted_s = max(OBSERVATION_FACTOR * planned.recovery_s, limit_s + durations.MIN_OBSERVATION_S, RESPOND_WITHIN_S)
     available_s = remaining_s - (planned.seconds - planned.recovery_s)
-    observe_s = max(shortest_s, min(longest_s, wanted_s if planned.hits_nodes else inf, available_s))
+    wanted_s = min(longest_s, wanted_s) if planned.hits_nodes else max(longest_s, wanted_s)  # pods may start slowly
+    observe_s = max(shortest_s, min(wanted_s, available_s))
     outage_s = min(longest_s, max(OBSERVATION_FACTOR * planned.outage_s, limit_s + durations.MIN_OBSERVATION_S))
     return replace(
         experiment, observe_s=(shortest_s, observe_s), respond_within_s=RESPOND_WITHIN_S, watch_outage_s=outage_s

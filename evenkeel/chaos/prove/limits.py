@@ -34,16 +34,19 @@ def exceeded(
         impact, condition = outcome.measurement.impact, outcome.cell.scenario.traits.condition
         evidence = f"{impact.share:.0%} of its requests fail for {impact.seconds:.0f} s if {condition}"
         evidence += f"; the limit is {limit_s:g} s"
-        weakness = _weakness(application, name, evidence)
+        is_predicted = outcome.measurement.estimate.exceeds_limit
         suspects = application.suspects(fault, "" if fault.hits_nodes else name)
         for target in sorted(suspects):
-            is_predicted = outcome.measurement.estimate.exceeds_limit
+            blamed = name if fault.hits_nodes else target
+            if blamed != name and blamed in explained:
+                continue  # they call each other
+            weakness = _weakness(application, blamed, evidence if blamed == name else f"through {name}, {evidence}")
             yield Sighting(
                 weakness=replace(weakness, accepted_by=WAIVED_CELL if is_predicted and outcome.cell.waived else ""),
                 subject=outcome.subject if fault.hits_nodes else fault.subject_for(target, target),
                 requests=max(trial.of([name]), key=lambda each: len(trial.failures(each)), default=None),
                 rivals=suspects - {target},
-                is_predicted=is_predicted,
+                is_predicted=is_predicted and blamed == name,
                 limit_s=limit_s,
             )
 

@@ -28,7 +28,8 @@ class Service:
     revision: str = ""  # changes with the pod template and the number of replicas
     digest: str = ""  # as in the file of measured dependencies
     labels: Mapping[str, str] = field(default_factory=dict)  # of its workload
-    probe_s: float = 0.0  # until the slowest of its readiness and liveness probes has failed
+    reads_secrets: bool = False
+    probes_s: frozenset[float] = frozenset()  # until each of its readiness and liveness probes has failed
     start_s: float = 0.0
     stop_s: float = 0.0
     eviction_s: float = 0.0  # how long a pod stays bound to an unreachable node
@@ -67,8 +68,9 @@ class Call:
     soft: bool = False  # a measurement has shown that the caller serves without it
     serves: str = ""  # a request that this run has seen the caller serve without it
     breaks_caller: bool = False  # this run has confirmed that the caller does not recover from losing it
-    expected: bool = True  # a manifest shows that the caller needs it, or someone has declared that
-    reference: str = ""  # what a fault blocks, such as `Service shop/db` or `db.example:5432`
+    expected: bool = True  # it is written down that the caller needs it, or that may be so in an unread place
+    reference: str = ""  # what a fault blocks, such as `Service shop/db` or `db.example:5432`; empty if nothing can
+    to_pods: bool = False  # the caller addresses the pods one by one, perhaps not through that Service
 
     @property
     def ends(self) -> tuple[str, str]:

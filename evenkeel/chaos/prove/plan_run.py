@@ -146,20 +146,30 @@ class PlanRun:
                 break
             if reason := self._reason_to_stop(result):
                 return reason
+            self._suspect_late_damage()
+            if problems := self._health_problems():  # they would make each dry run refuse its fault
+                self._executor.broken |= self._executor.traffic.failing()
+                return f"the cluster is not healthy: {'; '.join(problems)}"
             self._plan_again(fault)
             if not self.plan.faults:
                 progress.report(f"watching for late damage, for {LAST_WATCH_S:.0f} s")
                 time.sleep(max(0.0, min(LAST_WATCH_S, self._replanner.remaining_s)))
-            if late := list(self._late_damage.sightings(self.application)):
-                self.findings.suspect(self.application, late)
-                self._plan_again(fault)
+                if self._suspect_late_damage():
+                    self._plan_again(fault)
             if not self.plan.faults:  # no later baseline would notice these
                 self._executor.broken = self._executor.traffic.failing()
-            services = [each for name, each in self.application.services.items() if name not in self._executor.broken]
-            apps = [service.app for service in services if not service.unsupported_reason]
-            if self.plan.faults and (problems := health.problems(self.settings, apps, HEALTH_TIMEOUT_S)):
-                return f"the cluster is not healthy: {'; '.join(problems)}"
         return ""
+
+    def _suspect_late_damage(self) -> bool:
+        """Add what has broken since it recovered from a fault, and return whether anything has."""
+        late = list(self._late_damage.sightings(self.application))
+        self.findings.suspect(self.application, late)
+        return bool(late)
+
+    def _health_problems(self) -> list[str]:
+        services = [each for name, each in self.application.services.items() if name not in self._executor.broken]
+        apps = [service.app for service in services if not service.unsupported_reason]
+        return health.problems(self.settings, apps, HEALTH_TIMEOUT_S)
 
     def _plan_again(self, latest: PlannedFault) -> None:
         self._replanner.separate(self.findings.alone)

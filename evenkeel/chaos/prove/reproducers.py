@@ -19,6 +19,7 @@ from evenkeel.report.plan import describe_weakness, remedy
 
 FOLDER = "tests"
 WIDTH = 100
+MIN_RECOVERY_TIMEOUT_S = 300.0
 _TEMPLATE = '''\
 """{description}
 
@@ -123,17 +124,31 @@ def _fault(application: Application, sighting: Sighting, within: list[str]) -> l
     service = application.services[subject.service]
     if subject.kind in (Stage.SILENT, Stage.SLOW):
         edge = f"{_app(service)}={application.call(subject).reference.removeprefix('Service ')}"
-        hold = f"time.sleep({durations.hold_s(service):.0f})"
+        hold = f"time.sleep({_hold_s(sighting.weakness.kind, service):.0f})"
         return _block(f"{_call('fault', name, edges=[edge], target=target)} as fault", [hold, *within])
     hit = application.services[subject.dependency] if subject.kind is Stage.GONE else service
     fault = f"{_call('fault', name, app=_app(hit), target=target)} as fault"
     if subject.kind is not Stage.AWAY_AT_START:
-        return _block(fault, within or ["fault.wait_for_recovery()"])
+        return _block(fault, within or [_recovery(subject.kind, hit)])
     patched = f"service/{application.call(subject).reference.removeprefix('Service ')}"
     away = _call("patched", patched, experiments.NO_ENDPOINTS, app=_app(application.services[subject.dependency]))
     wait_s = durations.start_timeout_s(service)
     restart = _block(fault, within or [f"time.sleep({wait_s:.0f})", "fault.stop()"])
     return _block(away, [f"time.sleep({durations.DNS_CACHE_S:.0f})  # DNS may cache its addresses", *restart])
+
+
+def _hold_s(kind: Kind, caller: Service) -> float:
+    if kind is Kind.MISSING_TIMEOUT:
+        return durations.MIN_HOLD_S  # later requests may queue behind calls that do time out
+    return durations.hold_s(caller) + (caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0)
+
+
+def _recovery(fault: Scenario | Stage, service: Service) -> str:
+    """The test is about requests, so it must not fail for a slow start, or for the fix that makes one slower."""
+    if fault not in (Scenario.POD, Scenario.ROLLOUT):
+        return "fault.wait_for_recovery()"
+    within_s = max(MIN_RECOVERY_TIMEOUT_S, service.replicas * durations.start_timeout_s(service))
+    return f"fault.wait_for_recovery(within_s={within_s:.0f})"
 
 
 def _assertions(application: Application, sighting: Sighting) -> tuple[list[str], list[str]]:
@@ -154,8 +169,8 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     if kind in (Kind.STATE_LOST, Kind.MISSING_TIMEOUT):
         return [], [recovers, f"assert {json.dumps(sighting.error)} not in client.errors"]
     if kind is Kind.LIMIT_EXCEEDED:
-        return ["fault.wait_for_recovery()", recovers], [f"assert client.max_outage_s <= {sighting.limit_s:g}"]
+        return [_recovery(subject.kind, service), recovers], [f"assert client.max_outage_s <= {sighting.limit_s:g}"]
     if kind is Kind.READY_TOO_EARLY and (subject.scenario is Scenario.POD or service.replicas < 2):
-        waits = ["fault.wait_for_recovery(within_s=300)", f"time.sleep({causes.PROPAGATION_S:.0f})"]
+        waits = [_recovery(subject.kind, service), f"time.sleep({causes.PROPAGATION_S:.0f})"]
         return [*waits, "assert client.succeeding()"], []
     return [], [recovers, "assert client.failed == 0"]

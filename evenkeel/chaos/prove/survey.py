@@ -10,9 +10,11 @@ from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Row, Strength
 from evenkeel.chaos.context.application import DAEMON_SET
 from evenkeel.chaos.prove.model import KUBERNETES_API, MAX_TARGETS, Application, Call, Service
+from evenkeel.kube.objects.cluster import Secret
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.eviction import NODE_FAILURE_TAINTS, eviction_delay_s
+from evenkeel.kube.snapshot.views.references import references
 from evenkeel.model.dependencies.workload_digest import workload_digest
 from evenkeel.model.impact.matrix import row_name
 from evenkeel.model.simulation.builders.model import build_model
@@ -69,9 +71,8 @@ def _service(row: Row, backend: Backend) -> Service:
         revision=_revision(backend),
         digest=next((workload_digest(workload.spec) for workload in backend.workloads), ""),
         labels=next((workload.labels for workload in backend.workloads), {}),
-        probe_s=max(
-            (each.period_seconds * each.failure_threshold + each.timeout_seconds for each in probes), default=0
-        ),
+        reads_secrets=any(each.kind is Secret for workload in backend.workloads for each in references(workload)),
+        probes_s=frozenset(each.period_seconds * each.failure_threshold + each.timeout_seconds for each in probes),
         start_s=max((min(pod.lifecycle.startup_s, MAX_STARTUP_S) + pod.owner.min_ready_s for pod in ready), default=0),
         stop_s=max((pod.lifecycle.terminates_after_s for pod in ready), default=0.0),
         eviction_s=max(
@@ -99,28 +100,43 @@ def find_calls(
 
     `measured` has those whose strength a fault has shown, and whose caller has not changed since.
     """
-    expected = {key for key, edge in _by_call(services, written) if edge.strength is not Strength.SOFT}
-    strengths = {key: edge.strength for key, edge in _by_call(services, measured)}
-    references = {key: edge.target for key, edge in _by_call(services, [*written, *known, *measured])}
-    return [
-        Call(
-            *key,
-            measured=key in strengths,
-            soft=strengths.get(key) is Strength.SOFT,
-            expected=key in expected or key[1] == KUBERNETES_API,
-            reference=reference,
-        )
-        for key, reference in sorted(references.items())
-    ]
-
-
-def _by_call(services: Mapping[str, Service], edges: Iterable[Edge]) -> Iterator[tuple[tuple[str, str], Edge]]:
-    """Yield the edges that a fault can block, each with the names of its caller and its dependency."""
     names = {f"Service {alias}": name for name, service in services.items() for alias in service.aliases}
     names |= {workload: name for name, service in services.items() for workload in service.row.workloads}
+    as_written = dict(_by_call(names, sorted(written, key=lambda edge: edge.strength is not Strength.SOFT)))
+    strengths = {key: edge.strength for key, edge in _by_call(names, measured)}
+    edges = sorted([*written, *known, *measured], key=lambda edge: edge.target.startswith("Service "))
+    targets = {key: edge.target for key, edge in _by_call(names, edges)}
+    gateways = {names.get(edge.target) for edge in written if edge.external_only}
+
+    def is_expected(caller: str, dependency: str) -> bool:
+        if caller in gateways or dependency == KUBERNETES_API:
+            return True
+        if edge := as_written.get((caller, dependency)):
+            return edge.strength is not Strength.SOFT
+        return services[caller].reads_secrets or (caller, KUBERNETES_API) in targets  # either may have its address
+
+    calls = []
+    for key, reference in sorted(targets.items()):
+        to_pods = reference in names and not reference.startswith("Service ")
+        has_service = to_pods and services[key[1]].row.probed_as
+        calls.append(
+            Call(
+                *key,
+                measured=key in strengths,
+                soft=strengths.get(key) is Strength.SOFT,
+                expected=is_expected(*key),
+                reference=f"Service {key[1]}" if has_service else "" if to_pods else reference,
+                to_pods=to_pods,
+            )
+        )
+    return calls
+
+
+def _by_call(names: Mapping[str, str], edges: Iterable[Edge]) -> Iterator[tuple[tuple[str, str], Edge]]:
+    """Yield the edges from the named services, each with the names of its caller and its dependency."""
     for edge in edges:
         kind, _, target = edge.target.rpartition(" ")
-        dependency = names.get(edge.target, target)
-        caller = names.get(edge.source)
-        if caller and caller != dependency and kind in ("Service", "") and not edge.external_only:
+        caller, dependency = names.get(edge.source), names.get(edge.target, target)
+        is_known = kind in ("Service", "") or edge.target in names
+        if caller and caller != dependency and is_known and not edge.external_only:
             yield (caller, dependency), edge

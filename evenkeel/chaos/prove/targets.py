@@ -26,6 +26,8 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
         raise UnsupportedError(service.unsupported_reason)
     if subject.kind in (Stage.GONE, Stage.AWAY_AT_START):
         _require_own(application, subject)
+    elif subject.stage and not application.call(subject).reference:
+        raise UnsupportedError("no Service selects the dependency, so the calls to it can't be disturbed")
     if subject.scenario is Scenario.ROLLOUT and service.kind not in TEMPLATE_KINDS:
         raise UnsupportedError(f"a {service.kind} has no pod template to change; test its update with `chaos.patched`")
     if not hits_nodes(subject.kind):
@@ -43,8 +45,9 @@ def _require_own(application: Application, subject: Subject) -> None:
         raise UnsupportedError("the dependency is outside the namespace, so only the calls to it are disturbed")
     if dependency.unsupported_reason:
         raise UnsupportedError(dependency.unsupported_reason)
-    if not application.call(subject).reference.startswith("Service "):
-        raise UnsupportedError("the dependency is not called through a Service")
+    call = application.call(subject)
+    if subject.kind is Stage.AWAY_AT_START and (call.to_pods or not call.reference.startswith("Service ")):
+        raise UnsupportedError("the dependency is not called through one Service")
 
 
 def _nodes_or_zones(application: Application, hosts: frozenset[str], cell: Cell) -> list[str]:

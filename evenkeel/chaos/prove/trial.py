@@ -102,7 +102,7 @@ class Trial:
     restarted: Mapping[str, bool] = field(default_factory=dict)  # the services that were restarted: whether it helped
     work: Mapping[str, Settlement] = field(default_factory=dict)  # by the name of a journey
     liveness_kills: Mapping[str, int] = field(default_factory=dict)  # by the UID of a pod
-    unused: Collection[str] = ()  # the targets of a fault on calls that had no packet and no connection
+    unused: Collection[str] = ()  # the targets of a fault on calls that had no packet
     cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine
 
     def of(self, services: Collection[str]) -> list[Requests]:

@@ -213,6 +213,16 @@ def test_a_hard_dependency_is_hidden_until_someone_writes_it_down(
     assert keys == {(kind, WEB, DB) for kind in kinds}
 
 
+@pytest.mark.parametrize("source", ["Secret", "API", "route"])
+def test_a_dependency_that_may_be_written_down_elsewhere_is_not_hidden(source: str) -> None:
+    web, call = f"Deployment {WEB}", Edge(f"Deployment {WEB}", f"Service {DB}", Strength.SOFT, "observed")
+    services = {**SHOP.services, WEB: service(WEB, reads_secrets=source == "Secret")}
+    routes = [call, Edge(f"Service {DB}", f"Service {WEB}", Strength.HARD, "Ingress", external_only=True)]
+    api = [Edge(web, f"Service {KUBERNETES_API}", Strength.INFERRED, "observed")] if source == "API" else []
+    calls = find_calls(services, written=routes if source == "route" else [], known=[call, *api], measured=[])
+    assert not found(SILENT, requests(WEB, Failing(1, 20)), shop=dataclasses.replace(SHOP, calls=calls))
+
+
 def test_a_service_that_fails_with_one_that_it_is_not_known_to_call_has_a_hidden_dependency() -> None:
     keys = found(fault(Scenario.POD, DB), requests(WEB, Failing(1, 9)), shop=dataclasses.replace(SHOP, calls=[]))
     assert keys == {(Kind.HIDDEN_DEPENDENCY, WEB, DB)}

@@ -211,6 +211,17 @@ def test_a_journey_may_be_out_only_as_long_as_a_disturbed_service(
     assert kinds(run) == (found, [])
 
 
+@pytest.mark.parametrize("calls", [f"{WEB}>{DB}", f"{WEB}>{DB} {DB}>{WEB}"], ids=["one way", "both ways"])
+@pytest.mark.parametrize("db_out_s", [4, 14])
+def test_the_outage_of_a_caller_is_blamed_on_the_service_that_was_hit(calls: str, db_out_s: float) -> None:
+    pod = cell(Scenario.POD, Effect.OUT, seconds=4, allowed_s=5)
+    web = service(WEB, replace(pod, chain=[WEB, DB]))
+    run = Rehearsal(application(web, service(DB, pod), calls=calls), Scenario.POD)
+    broken = requests(WEB, Failing(0, 14)), requests(DB, Failing(0, db_out_s))
+    run.run(lambda each: trial(each, *(broken if DB in each.targets else (requests(WEB), requests(DB)))))
+    assert [each.key for each in run.findings.weaknesses] == [(WeaknessKind.LIMIT_EXCEEDED, DB, "")]
+
+
 @pytest.mark.parametrize(("is_node_waived", "code"), [(True, 0), (False, 1)])
 def test_a_waived_cell_does_not_accept_the_outage_of_another(is_node_waived: bool, code: int) -> None:
     pod = cell(Scenario.POD, Effect.OUT, seconds=14, allowed_s=5, waived=True)
@@ -276,6 +287,14 @@ def test_a_call_that_no_request_makes_is_not_tested(functional: bool, omission: 
     run.run(shows(requests(WEB, functional=functional), unused=[f"{WEB}={DB}"]))
     assert (len(run.faults), run.findings.tested, run.findings.calls) == (1, {}, {})
     assert {each.subject.stage: each.omission for each in run.untested}[Stage.SILENT] is omission
+
+
+def test_a_worker_that_got_no_job_in_a_shared_fault_gets_a_fault_of_its_own() -> None:
+    mailer = "shop/mailer"
+    shop = application(service(WEB), worker(mailer), service(DB), calls=f"{WEB}>{DB} {mailer}>{DB}")
+    run = Rehearsal(shop, Stage.SILENT)
+    run.run(lambda each: trial(each, requests(WEB), journey(), unused=[f"{mailer}={DB}"] * (len(each.targets) > 1)))
+    assert ([len(each.targets) for each in run.faults], len(run.findings.tested)) == ([2, 1], 2)
 
 
 @pytest.mark.parametrize(

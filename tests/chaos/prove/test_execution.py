@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection
+from dataclasses import replace
 from unittest.mock import MagicMock
 
 import pytest
@@ -18,7 +19,7 @@ from evenkeel.chaos.prove.late_damage import LateDamage
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import Requests
 from tests.chaos.prove.applications import application, service
-from tests.chaos.prove.trials import END, START, Failing, fault, requests, trial
+from tests.chaos.prove.trials import END, START, Failing, fault, old_pod, requests, trial
 from tests.report.measurements import experiment
 
 WEB, API, DB = "shop/web", "shop/api", "shop/db"
@@ -64,6 +65,16 @@ def test_only_a_caller_that_the_fault_has_broken_is_restarted(restarted: list[st
 )
 def test_a_dependency_counts_as_away_only_once_new_connections_fail(sent: list[Requests], is_known: bool) -> None:
     assert Traffic.is_unreachable(MagicMock(requests=lambda: sent), DB) is is_known
+
+
+@pytest.mark.usefixtures("restarted")
+@pytest.mark.parametrize(("restarts", "longest_s"), [([-5], 10), ([9], 105)], ids=["earlier", "in the fault"])
+def test_a_caller_whose_container_restarted_gets_the_time_to_start(restarts: list[float], longest_s: float) -> None:
+    running, traffic = executor(requests(WEB), failing=[WEB])
+    traffic.pods = lambda: [old_pod(WEB, restarts=restarts)]
+    running._watch(replace(SHOP, services={**SHOP.services, WEB: service(WEB, start_s=40)}), KILL, 0, 25, 0)
+    waits = [each.args for each in traffic.wait_until_steady.call_args_list]
+    assert max(timeout_s for services, timeout_s in waits if WEB in services) == longest_s
 
 
 def test_nothing_is_restarted_or_judged_after_an_interrupt(restarted: list[str]) -> None:

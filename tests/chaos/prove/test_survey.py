@@ -1,13 +1,19 @@
-"""Every workload of the namespace is a target, also one that the failure matrix has no row for."""
+"""Every workload and every call is a target, also if no Service leads to it."""
 
 from __future__ import annotations
+
+from dataclasses import replace
 
 import pytest
 
 from evenkeel.base import profile
-from evenkeel.base.result.matrix import Scenario
-from evenkeel.chaos.prove.survey import survey
-from tests.chaos.prove.applications import plan
+from evenkeel.base.result.dependencies import Edge
+from evenkeel.base.result.matrix import Scenario, Strength
+from evenkeel.base.result.plan import Stage
+from evenkeel.chaos.prove import durations
+from evenkeel.chaos.prove.model import Service
+from evenkeel.chaos.prove.survey import find_calls, survey
+from tests.chaos.prove.applications import application, plan, service, worker
 from tests.model.impact.clusters import node, pods, snapshot, web
 
 
@@ -16,3 +22,21 @@ def test_a_daemon_set_without_a_service_is_rolled_out_and_loses_a_pod(namespace:
     daemon_set, _ = web(2, "DaemonSet")
     cluster = snapshot(node("a"), node("b"), daemon_set, *pods("a", "b", kind="DaemonSet"))
     assert [fault.kind for fault in plan(survey(cluster, profile.load("kubeadm"), [], namespace)).faults] == kinds
+
+
+@pytest.mark.parametrize(
+    ("dependency", "stages"),
+    [(service("shop/db"), {Stage.SILENT, Stage.SLOW, Stage.GONE}), (worker("shop/db"), {Stage.GONE})],
+    ids=["with a Service", "without"],
+)
+def test_a_call_to_single_pods_is_tested_as_far_as_it_can_be(dependency: Service, stages: set[Stage]) -> None:
+    shop = application(service("shop/web"), dependency)
+    edges = [Edge("Deployment shop/web", "Deployment shop/db", Strength.HARD, "manifest")]
+    made = plan(replace(shop, calls=find_calls(shop.services, written=edges, known=edges, measured=[])), *Stage)
+    assert {fault.kind for fault in made.faults} == stages
+    assert {each.subject.stage for each in made.untested} == set(Stage) - stages
+
+
+@pytest.mark.parametrize(("probes_s", "hold_s"), [({4}, 14), ({31, 95}, 98), ({31, 300}, 34)])
+def test_a_silence_outlasts_the_probes_that_can_fail_in_it(probes_s: set[float], hold_s: float) -> None:
+    assert durations.hold_s(service("shop/web", probes_s=frozenset(probes_s))) == hold_s

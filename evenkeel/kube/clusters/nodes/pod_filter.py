@@ -83,7 +83,12 @@ def block_script(pods: Mapping[str, Groups]) -> str:
         chains = "".join(
             _chain(f"group{number}", [*_counting_rules(number), "meta l4proto tcp drop"]) for number in groups
         )
-        responses = [f"{match} drop" for number in groups for match in _matches(number, "s")]
+        responses = [
+            f"{match} {action}"
+            for number in groups
+            for match in _matches(number, "s")
+            for action in (f"tcp flags & psh != 0 counter name hit{number}", "drop")  # a watch only receives
+        ]
         chains += nft_chain("responses", "input priority -10", ['iifname "lo" accept', *responses])
         scripts[uid] = _table_script(groups, chains)
     return _in_pods(scripts, required=True)

@@ -35,9 +35,13 @@ ip address add {ADDRESSES["one"]}/24 dev eth0; ip address add fd00::1/64 dev eth
 echo $!
 """
 ECHO_SERVER = """\
-import socket, threading
+import socket, threading, time
 def echo(connection):
-    while data := connection.recv(99): connection.send(data)
+    while data := connection.recv(99):
+        connection.send(data)
+        while connection.getsockname()[1] == 82:  # it keeps sending, as to a watch
+            time.sleep(0.1)
+            connection.send(data)
 def serve(server):
     while True: threading.Thread(target=echo, args=(server.accept()[0],)).start()
 for port in (80, 81, 82):
@@ -121,6 +125,13 @@ def test_reset_breaks_an_idle_connection_and_refuses_new_ones(call: Call, node_o
     node_one.check_output(pod_filter.rollback_script([UID]))
     assert call("idle", host)[0] == "ConnectionAbortedError"
     assert call("other-port", host, port=81)[0] == "ok"
+
+
+def test_block_counts_the_data_that_a_pod_would_only_have_received(call: Call, node_one: Machine) -> None:
+    assert call("watch", port=82)[0] == call("idle")[0] == "ok"
+    node_one.check_output(pod_filter.block_script(PODS))
+    assert any(state(node_one).hit_packets[1] for _ in attempts(10, 0.1))
+    assert state(node_one).hit_packets[0] == 0
 
 
 def test_delay_holds_back_every_request_and_loses_none(call: Call, node_one: Machine) -> None:
