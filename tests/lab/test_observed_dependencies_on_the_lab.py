@@ -70,7 +70,7 @@ def test_a_dependency_that_only_the_locustfile_uses_is_found_and_is_not_soft(lab
     exposed = {"spec": {"type": "NodePort", "ports": [{"port": 80, "nodePort": NODE_PORT}]}}
     command = [sys.executable, "-m", "evenkeel", "prove", "-nstore", "--scenario=dependency", "--cluster=lab"]
     command += ["--policy=profile.yaml", "--run-dir=run", "--allow-disruption", "--accept-outage"]
-    command += ["--time=7m"]  # silences and their repetitions come first
+    command += ["--time=9m"]  # silences and their repetitions come first
     with installed_system(lab, "store") as access:
         kubectl(lab, "patch", "service/checkout", "-nstore", "--patch", json.dumps(exposed))
         command += [

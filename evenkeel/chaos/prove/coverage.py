@@ -24,6 +24,8 @@ def omission(
     relevant = _reaching(application, trial, subject)
     is_defined = any(each.is_users or (each.target and each.target.functional) for each in relevant)
     if trial.fault.target_of(subject) in trial.unused:
+        if application.call(subject).to_pods:
+            return Untested(subject, Omission.UNSUPPORTED, "no call to its pods went to a port of its Service")
         is_missed = is_defined and subject.stage is Stage.SILENT  # a caller that only receives has nothing to delay
         return Untested(subject, Omission.NOT_MEASURED if is_missed else Omission.UNSUPPORTED, UNUSED)
     reasons = [bare_reason(result)] if result.verdict not in (PASS, FAIL) else []

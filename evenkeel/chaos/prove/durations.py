@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 from dataclasses import replace
 from math import inf
 
@@ -27,8 +28,8 @@ MIN_HOLD_S = 14.0  # the first requests of a silence have all the time that a pr
 MAX_HOLD_S = 100.0
 PROBE_MARGIN_S = 3.0
 MIN_START_TIMEOUT_S = 15.0
-DNS_CACHE_S = 31.0
-"""How long the name of a headless Service may outlive its endpoints. kubeadm lets CoreDNS cache it for 30 s."""
+DNS_CACHE_S = 31.0  # kubeadm lets CoreDNS cache a name for 30 s
+PROXY_SYNC_S = 3.0
 _UNITS_S = {"h": 3600, "m": 60, "s": 1}
 
 
@@ -51,6 +52,12 @@ def hold_s(caller: Service) -> float:
 def start_timeout_s(service: Service) -> float:
     """Return after how long a new pod counts as unable to start."""
     return max(MIN_START_TIMEOUT_S, 3 * service.start_s + service.stop_s)
+
+
+def withdrawal_s(application: Application, services: Collection[str]) -> float:
+    """Return for how long these Services, named NAMESPACE/NAME, may lead to their pods after losing the endpoints."""
+    is_headless = any(not each.headless.isdisjoint(services) for each in application.services.values())
+    return DNS_CACHE_S if is_headless else PROXY_SYNC_S
 
 
 def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
@@ -83,7 +90,8 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
     if fault.kind in (Stage.SILENT, Stage.SLOW):
         return max(map(hold_s, callers)), 2.0
     if fault.kind is Stage.AWAY_AT_START:
-        return max(_away_s(application, subject) for subject in fault.subjects), 2.0 * len(fault.targets)
+        patches_s = withdrawal_s(application, application.called_services(fault)) + 2.0 * len(fault.targets)
+        return max(_away_s(application, subject) for subject in fault.subjects), patches_s
     outages_s = _outages_s(application, fault)
     outage_s = max((seconds for seconds in outages_s if seconds is not None), default=0.0)
     hit = [application.services[name] for target in fault.targets for name in application.origins(fault, target)]

@@ -28,7 +28,7 @@ from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.prove import control_group, durations, experiments, health
-from evenkeel.chaos.prove.durations import DNS_CACHE_S, RESPOND_WITHIN_S, WATCH_S
+from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.traffic import Traffic
@@ -145,7 +145,7 @@ class Executor:
                 stack.enter_context(block.opened())
                 block.prepare()
                 if fault.kind is Stage.AWAY_AT_START and block is blocks[-1]:
-                    self._wait_until_unreachable(block, application.called_services(fault))
+                    self._wait_until_unreachable(block, application, application.called_services(fault))
                 block.start()
             if fault.kind in (Stage.SILENT, Stage.SLOW):
                 _hold(block, block.run.times.injection_finished + fault.recovery_s)
@@ -162,9 +162,9 @@ class Executor:
         times = structs.replace(runs[0].times, rollback_started=min(each.times.rollback_started for each in runs))
         return result, times, unused
 
-    def _wait_until_unreachable(self, block: Block, services: Sequence[str]) -> None:
+    def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:
         """Wait until no proxy or resolver can lead a starting pod to these Services."""
-        for _ in attempts(DNS_CACHE_S, POLL_S):
+        for _ in attempts(durations.withdrawal_s(application, services), POLL_S):
             block.run.monitor.check()
             if all(map(self.traffic.is_unreachable, services)):
                 return
@@ -190,7 +190,7 @@ class Executor:
 
     def _outage_over(self, times: FaultTimes, limit_s: float) -> str:
         for each in self.traffic.requests():
-            if each.history.problem:
+            if each.journey and each.history.problem:
                 return f"{each.name} is no longer measured: {each.history.problem}"
             if (outage_s := outages.failing_s(each.history.between(times.injected, inf))) > limit_s:
                 return f"{each.name} has been out for {outage_s:.1f} s"
@@ -268,10 +268,10 @@ def _hold(block: Block, until: float) -> None:
 
 
 def _unused(block: Block, fault: PlannedFault) -> list[str]:
-    if block.run.times.proven == inf:
-        return list(fault.targets)
     with suppress(ClusterError):
         states = edge_filters.read_states(block.run.context, block.run.victim)
+        if block.run.times.proven == inf:  # a rare call may have come too late for the proof
+            return list(fault.targets)
         return [target for number, target in enumerate(fault.targets) if not edge_filters.hit_packets(states, number)]
     return []
 

@@ -221,7 +221,7 @@ class Findings:
     def _skip_pointless(self, application: Application, trial: Trial, subject: Subject) -> None:
         """Leave out the stages that can show nothing, given what is known by now."""
         if subject.stage is Stage.SILENT and trial.fault.target_of(subject) in trial.unused:
-            for stage in (Stage.SLOW, Stage.GONE):
+            for stage in (Stage.SLOW,) if application.call(subject).to_pods else (Stage.SLOW, Stage.GONE):
                 other = replace(subject, stage=stage)
                 self.unmeasured[other] = Untested(other, Omission.UNSUPPORTED, coverage.UNUSED)
         for call in self.with_lessons(application).calls:

@@ -130,11 +130,14 @@ def _fault(application: Application, sighting: Sighting, within: list[str]) -> l
     fault = f"{_call('fault', name, app=_app(hit), target=target)} as fault"
     if subject.kind is not Stage.AWAY_AT_START:
         return _block(fault, within or [_recovery(subject.kind, hit)])
-    patched = f"service/{application.call(subject).reference.removeprefix('Service ')}"
-    away = _call("patched", patched, experiments.NO_ENDPOINTS, app=_app(application.services[subject.dependency]))
+    called = application.call(subject).reference.removeprefix("Service ")
+    away = _call(
+        "patched", f"service/{called}", experiments.NO_ENDPOINTS, app=_app(application.services[subject.dependency])
+    )
     wait_s = durations.start_timeout_s(service)
     restart = _block(fault, within or [f"time.sleep({wait_s:.0f})", "fault.stop()"])
-    return _block(away, [f"time.sleep({durations.DNS_CACHE_S:.0f})  # DNS may cache its addresses", *restart])
+    withdrawal_s = durations.withdrawal_s(application, [called])
+    return _block(away, [f"time.sleep({withdrawal_s:.0f})  # until nothing leads to its pods", *restart])
 
 
 def _hold_s(kind: Kind, caller: Service) -> float:

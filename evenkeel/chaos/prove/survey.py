@@ -66,6 +66,7 @@ def _service(row: Row, backend: Backend) -> Service:
     return Service(
         row=row,
         aliases=frozenset(_names(backend)),
+        headless=frozenset("/".join(each.key) for each in backend.services if each.headless),
         nodes=frozenset(pod.node.name for pod in ready if pod.node is not None),
         replicas=len(ready),
         revision=_revision(backend),
@@ -104,32 +105,31 @@ def find_calls(
     names |= {workload: name for name, service in services.items() for workload in service.row.workloads}
     as_written = dict(_by_call(names, sorted(written, key=lambda edge: edge.strength is not Strength.SOFT)))
     strengths = {key: edge.strength for key, edge in _by_call(names, measured)}
-    edges = sorted([*written, *known, *measured], key=lambda edge: edge.target.startswith("Service "))
-    targets = {key: edge.target for key, edge in _by_call(names, edges)}
-    gateways = {names.get(edge.target) for edge in written if edge.external_only}
+    edges = list(_by_call(names, [*written, *known, *measured]))
+    workloads = {workload for service in services.values() for workload in service.row.workloads}
+    to_pods = {key for key, edge in edges if edge.target in workloads}
+    blocked = {key: f"Service {key[1]}" if services[key[1]].row.probed_as else "" for key in to_pods}
+    blocked |= {key: edge.target for key, edge in edges if edge.target not in workloads}
+    routes = {(names.get(edge.target), names.get(edge.source)) for edge in written if edge.external_only}
 
     def is_expected(caller: str, dependency: str) -> bool:
-        if caller in gateways or dependency == KUBERNETES_API:
+        if (caller, dependency) in routes or dependency == KUBERNETES_API:
             return True
         if edge := as_written.get((caller, dependency)):
             return edge.strength is not Strength.SOFT
-        return services[caller].reads_secrets or (caller, KUBERNETES_API) in targets  # either may have its address
+        return services[caller].reads_secrets or (caller, KUBERNETES_API) in blocked  # either may have its address
 
-    calls = []
-    for key, reference in sorted(targets.items()):
-        to_pods = reference in names and not reference.startswith("Service ")
-        has_service = to_pods and services[key[1]].row.probed_as
-        calls.append(
-            Call(
-                *key,
-                measured=key in strengths,
-                soft=strengths.get(key) is Strength.SOFT,
-                expected=is_expected(*key),
-                reference=f"Service {key[1]}" if has_service else "" if to_pods else reference,
-                to_pods=to_pods,
-            )
+    return [
+        Call(
+            *key,
+            measured=key in strengths,
+            soft=strengths.get(key) is Strength.SOFT,
+            expected=is_expected(*key),
+            reference=reference,
+            to_pods=key in to_pods,
         )
-    return calls
+        for key, reference in sorted(blocked.items())
+    ]
 
 
 def _by_call(names: Mapping[str, str], edges: Iterable[Edge]) -> Iterator[tuple[tuple[str, str], Edge]]:

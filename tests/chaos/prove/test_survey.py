@@ -40,3 +40,17 @@ def test_a_call_to_single_pods_is_tested_as_far_as_it_can_be(dependency: Service
 @pytest.mark.parametrize(("probes_s", "hold_s"), [({4}, 14), ({31, 95}, 98), ({31, 300}, 34)])
 def test_a_silence_outlasts_the_probes_that_can_fail_in_it(probes_s: set[float], hold_s: float) -> None:
     assert durations.hold_s(service("shop/web", probes_s=frozenset(probes_s))) == hold_s
+
+
+def test_a_measurement_does_not_hide_that_a_call_goes_to_single_pods() -> None:
+    shop = application(service("shop/web"), service("shop/db"))
+    kinds = ("Deployment", "Service")
+    written, measured = (Edge("Deployment shop/web", f"{kind} shop/db", Strength.HARD, "") for kind in kinds)
+    [call] = find_calls(shop.services, written=[written], known=[written, measured], measured=[measured])
+    assert call.to_pods
+
+
+@pytest.mark.parametrize(("called", "seconds"), [("shop/db", 3), ("shop/db-pods", 31)])
+def test_only_the_name_of_a_headless_service_may_stay_in_a_cache(called: str, seconds: float) -> None:
+    shop = application(service("shop/db", headless=frozenset(["shop/db-pods"])))
+    assert durations.withdrawal_s(shop, [called]) == seconds
