@@ -30,6 +30,10 @@ budgets:
   F-27: {app: 90, api-read: 30, api-write: 30, takeover: 90, replacement-ready: 120}
   F-47: {app: 90, api-read: 30, api-write: 30, takeover: 90, return: 120}
 """
+# agnhost exits with its kept-alive connections open, which now and then cuts a request. No estimate is about that.
+ON_NEW_CONNECTIONS = r"""
+probes: {canary/web: [{type: tcp, body: "GET /hostname HTTP/1.0\r\n\r\n", expect_text: 200 OK}]}
+"""
 DATABASE_NODE_PORT = 30083
 
 
@@ -42,10 +46,10 @@ def installed(lab: Lab, name: str) -> Iterator[None]:
         deploy.remove(lab, find(name))
 
 
-def disrupt(folder: Path, *arguments: str) -> str:
+def disrupt(folder: Path, *arguments: str, probes: str = "") -> str:
     """Run a command that must succeed, and return its output. Its files are in `folder`/run."""
     policy = folder / "policy.yaml"
-    policy.write_text(POLICY)
+    policy.write_text(POLICY + probes)
     options = ("--cluster=lab", f"--policy={policy}", f"--run-dir={folder / 'run'}", "--allow-disruption")
     command = [sys.executable, "-m", "evenkeel", *arguments, *options]
     result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=600)
@@ -69,7 +73,7 @@ def test_cloudnative_pg_keeps_every_acknowledged_write_when_it_loses_its_primary
 
 def test_pod_failure_and_canary_release_of_an_argo_rollout_match_their_estimates(lab: Lab, tmp_path: Path) -> None:
     with installed(lab, "argo-rollouts"):
-        disrupt(tmp_path, "prove", "canary/web", "--scenario=pod,rollout")
+        disrupt(tmp_path, "prove", "canary/web", "--scenario=pod,rollout", probes=ON_NEW_CONNECTIONS)
         replica_sets = kubectl(lab, "get", "replicasets", "-ncanary", "-oname").split()
     run = model.decode((tmp_path / "run" / "run.json").read_bytes())
     assert run.plan is not None
