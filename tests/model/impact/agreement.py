@@ -79,7 +79,9 @@ def check_prove(snapshot: Snapshot, profile: Profile, matrix: Matrix, namespace:
         return
     settings = SimpleNamespace(read_snapshot=lambda: snapshot, load_profile=lambda: profile)
     application = estimation.estimate(cast("Settings", settings), Scope(namespace=namespace)).application
-    assert {name: service.row for name, service in application.services.items()} == {row.name: row for row in rows}
+    planned = {name: service.row for name, service in application.services.items()}
+    assert {row.name: planned.pop(row.name, None) for row in rows} == {row.name: row for row in rows}
+    assert all(application.services[name].kind == "DaemonSet" and not row.cells for name, row in planned.items())
     plan = make_plan(application, application.subjects(), Constraints())
     subjects = [*(each for fault in plan.faults for each in fault.subjects), *(each.subject for each in plan.untested)]
     accounted = {(subject.service, subject.scenario) for subject in subjects}
