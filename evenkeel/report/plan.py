@@ -72,8 +72,8 @@ _WEAKNESSES = {
         "Run its test with `--pod-logs`, and read the logs.",
     ),
     WeaknessKind.LIMIT_EXCEEDED: (
-        "Outage over the limit: requests fail for longer than their tier allows when {service} is disrupted.",
-        "Add a replica or shorten its start, or give it a tier that allows this.",
+        "Outage over the limit: requests fail for longer than the policy allows when {service} is disrupted.",
+        "Add a replica of it or shorten its start, or give the service that fails a tier that allows this.",
     ),
 }
 

@@ -20,11 +20,11 @@ from evenkeel.chaos.clients.probes.service_requests import HANG_S, is_by_name
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.prove import model
+from evenkeel.chaos.prove.durations import PROPAGATION_S
 from evenkeel.chaos.prove.model import KUBERNETES_API, Application
 from evenkeel.chaos.prove.trial import MIN_CALLS, Requests, Sighting, Trial, outcome
 from evenkeel.report.wording import count
 
-PROPAGATION_S = 2.0  # for a change of the endpoints to reach the proxies
 EXIT_REPORT_S = 3.0  # from a container's exit until the API shows it
 UNQUEUED_S = 3.0  # from the start of a silence, until requests may wait for each other
 MOST = 0.8  # of the failures must fit a cause

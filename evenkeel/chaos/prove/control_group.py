@@ -63,5 +63,5 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
                 subject=fault.subject_for(target, origin),
                 requests=requests,
                 is_faint=True,
-                rivals=frozenset(fault.targets) - {target},
+                rivals=application.suspects(fault, "") - {target},
             )

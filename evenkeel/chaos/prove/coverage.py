@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from math import inf
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
@@ -34,6 +35,8 @@ def omission(
         for each in sorted(trial.unsteady)
         if each in ("", *callers)
     ]
+    if subject.stage is Stage.AWAY_AT_START and _stayed_reachable(application, trial, subject):
+        reasons.append("the dependency still responded when the new pod started")
     broken = {each for service in trial.restarted for each in application.callers_of(service)}
     gaps = [each for each in relevant if each.service not in broken and trial.gap_s(each) > control_group.MAX_GAP_S]
     # A power cut has probes of its own, which judge the outage and outlast that of the API.
@@ -62,8 +65,8 @@ def omission(
     return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)
 
 
-def may_have_been_starved(application: Application, trial: Trial, subject: Subject) -> bool:
-    """Return whether a call may have been unused only because another target of the fault held up its caller's work."""
+def may_have_been_idle(application: Application, trial: Trial, subject: Subject) -> bool:
+    """Return whether the caller may have had no work, and so made no call, because the fault also hit its supplier."""
     is_unused = len(trial.fault.targets) > 1 and trial.fault.target_of(subject) in trial.unused
     is_fed = not application.services[subject.service].app.service or len(application.callers_of(subject.service)) > 1
     return is_unused and is_fed and not any(each.is_real for each in trial.of([subject.service]))
@@ -73,6 +76,13 @@ def is_only_reached(application: Application, trial: Trial, subject: Subject) ->
     """Return whether health checks were all that the subject's service and its callers were sent."""
     reaching = _reaching(application, trial, subject)
     return bool(reaching) and not any(each.is_real for each in reaching)
+
+
+def _stayed_reachable(application: Application, trial: Trial, subject: Subject) -> bool:
+    new = (pod.created for pod in trial.pods_of(subject.service) if pod.created > trial.injected)
+    created = min(new, default=inf)
+    probes = (each for each in trial.requests if each.connects_to(application.call(subject).service))
+    return any(call.ok and call.end < trial.lifted for each in probes for call in each.started_between(created, inf))
 
 
 def _reaching(application: Application, trial: Trial, subject: Subject) -> list[Requests]:

@@ -29,7 +29,7 @@ MAX_HOLD_S = 100.0
 PROBE_MARGIN_S = 3.0
 MIN_START_TIMEOUT_S = 15.0
 DNS_CACHE_S = 31.0  # kubeadm lets CoreDNS cache a name for 30 s
-PROXY_SYNC_S = 3.0
+PROPAGATION_S = 2.0  # for a change of the endpoints to reach the proxies
 _UNITS_S = {"h": 3600, "m": 60, "s": 1}
 
 
@@ -44,7 +44,10 @@ def with_duration(application: Application, fault: PlannedFault, slowdown: float
 
 
 def hold_s(caller: Service) -> float:
-    """Return for how long a call is slow or silent: until the caller's probes can have failed, unless too patient."""
+    """Return for how long a call is slow or silent: until each probe of the caller can have failed.
+
+    A probe that needs more than `MAX_HOLD_S` for that is not waited for.
+    """
     holds_s = (probe_s + PROBE_MARGIN_S for probe_s in caller.probes_s)
     return max([MIN_HOLD_S, *(each for each in holds_s if each <= MAX_HOLD_S)])
 
@@ -55,9 +58,9 @@ def start_timeout_s(service: Service) -> float:
 
 
 def withdrawal_s(application: Application, services: Collection[str]) -> float:
-    """Return for how long these Services, named NAMESPACE/NAME, may lead to their pods after losing the endpoints."""
+    """Return how long clients may still reach these Services (NAMESPACE/NAME) after their endpoints are removed."""
     is_headless = any(not each.headless.isdisjoint(services) for each in application.services.values())
-    return DNS_CACHE_S if is_headless else PROXY_SYNC_S
+    return DNS_CACHE_S if is_headless else PROPAGATION_S
 
 
 def broken_callers(application: Application, fault: PlannedFault) -> set[str]:

@@ -164,7 +164,7 @@ class Executor:
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:
         """Wait until no proxy or resolver can lead a starting pod to these Services."""
-        for _ in attempts(durations.withdrawal_s(application, services), POLL_S):
+        for _ in attempts(durations.withdrawal_s(application, services) + STEADY_S, POLL_S):
             block.run.monitor.check()
             if all(map(self.traffic.is_unreachable, services)):
                 return

@@ -170,7 +170,7 @@ class Findings:
     def _conclude(
         self, application: Application, trial: Trial, subject: Subject, seen: list[Sighting], doubts: Sequence[str]
     ) -> None:
-        if not seen and subject not in self.alone and coverage.may_have_been_starved(application, trial, subject):
+        if not seen and subject not in self.alone and coverage.may_have_been_idle(application, trial, subject):
             self.alone.add(subject)
             return
         if subject.stage is Stage.AWAY_AT_START and not causes.has_started(trial, subject.service):

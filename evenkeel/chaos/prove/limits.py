@@ -56,8 +56,10 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
     fault = trial.fault
     for requests in (each for each in trial.requests if each.journey and trial.failures(each)):
         outage_s = outages.failing_s(trial.calls(requests))
-        for target in (each for each in fault.targets if explained.isdisjoint(application.affected(fault, each))):
-            cells = [application.cell(Subject(name, scenario)) for name in application.affected(fault, target)]
+        for target in fault.targets:
+            if not explained.isdisjoint(affected := application.affected(fault, target)):
+                continue
+            cells = [application.cell(Subject(name, scenario)) for name in affected]
             limits = [inf if cell.allowed_s is None or cell.waived else cell.allowed_s for cell in cells if cell]
             if outage_s > max(limit_s := max(limits, default=inf), outages.RESOLUTION_S):
                 evidence = f"{requests.name} fails for {outage_s:.0f} s if {scenario.traits.condition}"
@@ -65,7 +67,7 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                     weakness=_weakness(application, target, f"{evidence}; the limit is {limit_s:g} s"),
                     subject=fault.subject_for(target, target),
                     requests=requests,
-                    rivals=frozenset(fault.targets) - {target},
+                    rivals=application.suspects(fault, "") - {target},
                     limit_s=limit_s,
                 )
 

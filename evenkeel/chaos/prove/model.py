@@ -78,6 +78,12 @@ class Call:
         """The caller and the dependency."""
         return self.caller, self.dependency
 
+    @property
+    def service(self) -> str:
+        """The NAMESPACE/NAME of the Service that is called; empty if the call goes elsewhere."""
+        kind, _, name = self.reference.partition(" ")
+        return name if kind == "Service" else ""
+
     def subject(self, stage: Stage) -> Subject:
         """Return the subject for one stage of the dependency."""
         return Subject(self.caller, dependency=self.dependency, stage=stage)
@@ -171,7 +177,7 @@ class Application:
 
     def called_services(self, fault: PlannedFault) -> list[str]:
         """Return the NAMESPACE/NAME of the Services through which the fault's subjects call their dependencies."""
-        return sorted({self.call(subject).reference.removeprefix("Service ") for subject in fault.subjects})
+        return sorted({self.call(subject).service for subject in fault.subjects})
 
 
 class Aim(NamedTuple):

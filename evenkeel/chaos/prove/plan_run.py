@@ -149,7 +149,7 @@ class PlanRun:
             self._suspect_late_damage()
             if problems := self._health_problems():  # they would make each dry run refuse its fault
                 self._executor.broken |= self._executor.traffic.failing()
-                return f"the cluster is not healthy: {'; '.join(problems)}"
+                return f"the cluster is not healthy: {'; '.join(problems)}; repair that, and run this again"
             self._plan_again(fault)
             if not self.plan.faults:
                 progress.report(f"watching for late damage, for {LAST_WATCH_S:.0f} s")

@@ -46,7 +46,7 @@ def _require_own(application: Application, subject: Subject) -> None:
     if dependency.unsupported_reason:
         raise UnsupportedError(dependency.unsupported_reason)
     call = application.call(subject)
-    if subject.kind is Stage.AWAY_AT_START and (call.to_pods or not call.reference.startswith("Service ")):
+    if subject.kind is Stage.AWAY_AT_START and (call.to_pods or not call.service):
         raise UnsupportedError("the dependency is not called through one Service")
 
 

@@ -140,9 +140,7 @@ class Traffic:
 
     def is_unreachable(self, service: str) -> bool:
         """Return whether new connections to a Service, named NAMESPACE/NAME, are known to fail by now."""
-        sent = [
-            each for each in self.requests() if each.is_stateless and each.target and each.target.service == service
-        ]
+        sent = [each for each in self.requests() if each.connects_to(service)]
         return bool(sent) and all(each.has_gone_down for each in sent)
 
     def wait_until_steady(self, services: Collection[str], timeout_s: float, *, since: float = 0.0) -> None:

@@ -51,6 +51,10 @@ class Requests:
         """The name for a sentence that already names the service."""
         return self.name if self.target is None else self.name.replace(f" to {self.target.service}", "")
 
+    def connects_to(self, service: str) -> bool:
+        """Return whether each call opens a new connection to this Service, named NAMESPACE/NAME."""
+        return self.is_stateless and self.target is not None and self.target.service == service
+
     def started_between(self, start: float, end: float) -> list[Call]:
         """Return the calls that began in that period."""
         return [call for call in self.history.calls if start <= call.start <= end]

@@ -15,7 +15,7 @@ from evenkeel.chaos.experiment.conclusion.observations import fault_checks
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observers import has_recovered
-from evenkeel.chaos.faults.pods import revisions
+from evenkeel.chaos.faults.pods import controller_revisions, revisions
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION, RolloutState
 from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.faults.victim import Victim
@@ -229,6 +229,7 @@ class FakeRest:
         count = self.pods.pop(0) if len(self.pods) > 1 else self.pods[0]
         marked = {"metadata": {"annotations": {TAG_ANNOTATION: "bad-1"}}}
         injected = {"metadata": {"name": "web-bad"}, "spec": {"replicas": count, "template": marked}}
+        injected["status"] = {"replicas": count}
         original = {"metadata": {"name": "web-own"}, "spec": {"replicas": 4}}
         return [msgspec.convert(manifest, kind) for manifest in ([original] if self.deleted else [original, injected])]
 
@@ -258,10 +259,17 @@ def test_a_deployment_that_is_gone_or_was_updated_since_is_no_error(
     assert (api.patched, len(api.deleted)) == (1, 1)
 
 
-def test_rollback_names_a_replica_set_that_does_not_scale_down(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(revisions, "SCALE_DOWN_TIMEOUT_S", 0.0)
-    with pytest.raises(RollbackError, match="ReplicaSet reference/web-bad still has"):
+def test_rollback_names_a_deployment_that_replaces_no_pod(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(controller_revisions, "POD_TIMEOUT_S", 0.0)
+    with pytest.raises(RollbackError, match="reference/web"):
         roll_back(FakeRest([1]), monkeypatch)
+
+
+def test_rollback_waits_for_as_long_as_pods_are_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(controller_revisions, "POD_TIMEOUT_S", 2 * revisions.POLL_S)
+    api = FakeRest([4, 3, 2, 1, 0])
+    roll_back(api, monkeypatch)
+    assert api.deleted
 
 
 def test_check_whose_request_fails_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -33,6 +33,7 @@ from tests.chaos.prove.trials import (
     journey,
     new_pod,
     old_pod,
+    refused,
     requests,
     trial,
 )
@@ -346,3 +347,10 @@ def test_a_run_ends_and_accounts_for_every_subject_whatever_its_faults_show(seed
     assert len(run.faults) < most
     assert {*run.findings.tested, *(each.subject for each in run.untested)} >= set(shop.subjects())
     assert run.exit_code == (1 if run.findings.weaknesses else 5)
+
+
+@pytest.mark.parametrize(("dependency", "code"), [(health_checks(DB, refused(0.5, 20)), 0), (health_checks(DB), 5)])
+def test_a_start_counts_only_if_the_dependency_was_out_of_reach(dependency: Requests, code: int) -> None:
+    calling = application(service(WEB), service(DB), calls=f"{WEB}>{DB}")
+    run = Rehearsal(calling, Stage.AWAY_AT_START).run(shows(requests(WEB), dependency, pods=[new_pod(WEB, 3)]))
+    assert run.exit_code == code

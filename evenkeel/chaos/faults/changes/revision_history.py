@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any
 
-from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT, Application
 from evenkeel.chaos.faults.pods import controller_revisions
-from evenkeel.chaos.faults.pods.revisions import SCALE_DOWN_TIMEOUT_S, kept_pods
-from evenkeel.chaos.safety.rollback import RollbackError
+from evenkeel.chaos.faults.pods.revisions import kept_pods
 from evenkeel.kube.merging import value_at
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, resource_path
@@ -43,7 +41,8 @@ def remove(rest: Rest, path: str, earlier: Collection[str], is_patched: Callable
         RollbackError: The controller has not replaced those pods in time.
         RestError: A request failed.
     """
-    for _ in attempts(SCALE_DOWN_TIMEOUT_S, POLL_S):
+    replacement = controller_revisions.Replacement()
+    for _ in replacement.attempts(POLL_S):
         workload = rest.get(path, Manifest)
         if (value_at(workload, ("status", "observedGeneration")) or 0) < workload["metadata"]["generation"]:
             continue  # the controller may still create the revision
@@ -58,9 +57,8 @@ def remove(rest: Rest, path: str, earlier: Collection[str], is_patched: Callable
             for each in patched:
                 rest.delete_by_uid(_path(workload, each["metadata"]["name"]), each["metadata"]["uid"])
             return
-    raise RollbackError(
-        f"{path} still has pods of the patched template after {SCALE_DOWN_TIMEOUT_S:.0f} s: see its events"
-    )
+        replacement.note(sum(value_at(each, ("status", "replicas")) or 0 for each in patched))
+    raise replacement.stalled(path)
 
 
 def _await_replacement(rest: Rest, workload: Manifest, patched: Collection[Manifest]) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import STATEFUL_SET, Application, exists, workload
@@ -45,6 +45,32 @@ def replace_pods(rest: Rest, app: Application, tag: str) -> None:
     await_replacement(rest, app, lambda pod: pod.annotations.get(TAG_ANNOTATION) == tag)
 
 
+class Replacement:
+    """Waits for a controller for as long as it keeps replacing the pods of a test revision."""
+
+    def __init__(self) -> None:
+        self._fewest = math.inf
+        self._progressed = time.monotonic()
+
+    def attempts(self, every_s: float) -> Iterator[int]:
+        """Yield attempt numbers until no pod has been replaced for `POD_TIMEOUT_S`."""
+        for number in attempts(math.inf, every_s):
+            yield number
+            if time.monotonic() - self._progressed > POD_TIMEOUT_S:
+                return
+
+    def note(self, remaining: int) -> None:
+        """Note how many pods of the test revision there are now."""
+        if remaining < self._fewest:
+            self._fewest, self._progressed = remaining, time.monotonic()
+
+    def stalled(self, name: str) -> RollbackError:
+        """Return the error for a workload whose attempts have ended."""
+        return RollbackError(
+            f"{name} has replaced no pod of the test revision in {POD_TIMEOUT_S:.0f} s: see its events"
+        )
+
+
 def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod], bool]) -> None:
     """Wait until no pod has a reverted template. A StatefulSet waits for an unready one, so that is deleted.
 
@@ -53,9 +79,8 @@ def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod],
 
     Source: Kubernetes documentation, "StatefulSets", section "Forced rollback".
     """
-    fewest = math.inf
-    progressed = time.monotonic()
-    for _ in attempts(math.inf, every_s=0.5):
+    replacement = Replacement()
+    for _ in replacement.attempts(every_s=0.5):
         if not exists(rest, app):
             return
         current = workload(rest, app)
@@ -65,12 +90,8 @@ def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod],
             pods = [pod for pod in listed if is_reverted(pod)]
             if not pods:
                 return
-            if len(pods) < fewest:
-                fewest, progressed = len(pods), time.monotonic()
+            replacement.note(len(pods))
             for pod in pods:
                 if app.kind == STATEFUL_SET and not pod.ready and not pod.metadata.deletion_timestamp:
                     rest.delete_by_uid(resource_path("pods", pod.namespace, pod.name), pod.metadata.uid)
-        if time.monotonic() - progressed > POD_TIMEOUT_S:
-            raise RollbackError(
-                f"{app} has replaced no pod of the test revision in {POD_TIMEOUT_S:.0f} s: see its events"
-            )
+    raise replacement.stalled(str(app))

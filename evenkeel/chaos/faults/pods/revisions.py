@@ -11,14 +11,14 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.base.timing.waiting import attempts, run_concurrently
+from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT, Application, Workload, api_path
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, targeted
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.pods import controller_revisions
 from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
+from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, StatefulSet
 from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path
@@ -36,7 +36,6 @@ POLLER_NAME = "revisions"
 POLL_S = 0.25  # for each workload
 CLOSED_PORT = 1  # with a readiness probe on this port, pods run and never become Ready
 JSON_PATCH = "application/json-patch+json"
-SCALE_DOWN_TIMEOUT_S = 120.0
 
 _ANNOTATIONS_PATH = "/spec/template/metadata/annotations"
 _TAG_PATH = f"{_ANNOTATIONS_PATH}/{TAG_ANNOTATION.replace('/', '~1')}"
@@ -240,19 +239,17 @@ def restore_deployment(
     if kind in CONTROLLER_REVISION_KINDS:
         controller_revisions.remove(rest, app, tag)
         return
-    remaining: Sequence[ReplicaSet] = ()
-    for _ in attempts(SCALE_DOWN_TIMEOUT_S, every_s=0.25):
+    replacement = controller_revisions.Replacement()
+    for _ in replacement.attempts(POLL_S):
         remaining = tagged_replica_sets(rest, namespace, tag)
         if not remaining:
             return
+        replacement.note(sum(each.status.replicas for each in remaining))
         for replica_set in remaining:
             if not replica_set.spec.replicas and not replica_set.status.replicas:
                 path = resource_path("apps/v1/replicasets", namespace, replica_set.name)
                 rest.delete_by_uid(path, replica_set.metadata.uid)
-    raise RollbackError(
-        f"ReplicaSet {namespace}/{remaining[0].name} still has {remaining[0].status.replicas} pod(s) after "
-        f"{SCALE_DOWN_TIMEOUT_S:.0f} s: see the status of {kind} {deployment}"
-    )
+    raise replacement.stalled(str(app))
 
 
 @rollback_action("restore-deployments")
