@@ -24,15 +24,16 @@ from evenkeel.kube.rest import Rest
 from evenkeel.model.dependencies.observation import ConnectionSamples, Observations, observe_dependencies
 from evenkeel.model.dependencies.observation.conntrack import NodeShellError, sample_connections
 
-DEFAULT_PERIOD_S = 10.0
+PERIOD_S = 10.0
 NOT_SAMPLED = "connections on the nodes were not observed"
 
 
-def observe_cluster(settings: Settings, period_s: float = DEFAULT_PERIOD_S) -> Observations:
+def observe_cluster(settings: Settings, namespace: str = "") -> Observations:
     """Return the observed dependencies of the cluster that `settings` select.
 
-    If disruption is permitted and the nodes have a shell, their connections are sampled for `period_s` seconds.
-    The run's Lease is then held until `runner.clean_up`. Otherwise this only reads. What was not observed is a gap.
+    If disruption is permitted and the nodes have a shell, their connections are sampled for `PERIOD_S` seconds.
+    The run's Lease is then held until `runner.clean_up`. Otherwise this only reads. What was not observed is a gap,
+    unless it concerns only workloads outside `namespace`.
 
     Raises:
         ClusterError: The cluster can't be read.
@@ -46,11 +47,11 @@ def observe_cluster(settings: Settings, period_s: float = DEFAULT_PERIOD_S) -> O
         gaps.append(f"{NOT_SAMPLED}: {reason}")
     else:
         try:
-            samples = _sample_nodes(cluster, period_s)
+            samples = _sample_nodes(cluster)
         except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:
             gaps.append(f"{NOT_SAMPLED}: {error}")
     connect = partial(monitoring.prometheus_for, settings, profile, cluster)
-    observations = observe_dependencies(settings.read_snapshot(), connect, samples)
+    observations = observe_dependencies(settings.read_snapshot(), connect, samples, namespace)
     return replace(observations, gaps=[*gaps, *observations.gaps])
 
 
@@ -62,14 +63,14 @@ def _why_no_shell(settings: Settings, profile: Profile, cluster: Cluster) -> str
     return cluster.unsupported_reason(Capability.NODE_EXEC)
 
 
-def _sample_nodes(cluster: Cluster, period_s: float) -> ConnectionSamples:
+def _sample_nodes(cluster: Cluster) -> ConnectionSamples:
     rest = Rest.for_cluster(cluster)
     session = safety_session.for_cluster(cluster)
     session.guard.begin()
     session.acquire_lease(rest)
     try:
         nodes = [node.name for node in rest.items("/api/v1/nodes", Node)]
-        return sample_connections(partial(_run_script, cluster), nodes, period_s)
+        return sample_connections(partial(_run_script, cluster), nodes, PERIOD_S)
     finally:
         session.clean_up()
 

@@ -217,7 +217,7 @@ class PlanRun:
         """Add the dependencies that traffic shows. They also decide which services may share a fault."""
         if not self.scope.service:
             progress.report("observing which services call which")
-            self.observations = observe_cluster(settings)
+            self.observations = observe_cluster(settings, self.scope.namespace)
             self.estimates = self._estimate()
 
     def _pending(self) -> Collection[Subject]:

@@ -47,12 +47,13 @@ def entry(source: str, destination: str, port: int = 5432, backend: str = "", st
     return f"tcp      6 {state} {original} {reply} [ASSURED] mark=0 use=1\n"
 
 
-def observe(*entries: str, web: list[Manifest] | None = None, node: str = "a") -> Observations:
+def observe(*entries: str, web: list[Manifest] | None = None, node: str = "a", namespace: str = "") -> Observations:
     samples = ConnectionSamples()
     samples.add(node, f"{TIMEOUTS}{''.join(entries)}END\n", time.monotonic())
     machine = manifest("Node", "a", spec={"podCIDR": "10.244.0.0/16"}, status={"addresses": [{"address": NODE}]})
     database = service("db", 5432, clusterIP=DB_SERVICE, clusterIPs=[DB_SERVICE, "fd00::20"])
-    return observe_dependencies(snapshot(*(web or pod("web", WEB)), *pod("db", DB), database, machine), None, samples)
+    cluster = snapshot(*(web or pod("web", WEB)), *pod("db", DB), database, machine)
+    return observe_dependencies(cluster, None, samples, namespace)
 
 
 def ends(observations: Observations) -> list[tuple[str, str]]:
@@ -118,6 +119,11 @@ def test_deleted_pod_or_node_is_a_gap_and_not_an_external_dependency(line: str) 
     observations = observe(line)
     assert ends(observations) == []
     assert "were not attributed, from: Deployment shop/web" in observations.gaps[0]
+
+
+@pytest.mark.parametrize(("namespace", "gaps"), [("shop", 1), ("billing", 0)])
+def test_a_gap_in_the_calls_of_another_namespace_is_left_out(namespace: str, gaps: int) -> None:
+    assert len(observe(entry(WEB, NODE), namespace=namespace).gaps) == gaps
 
 
 def test_unreadable_truncated_and_empty_tables_are_gaps() -> None:

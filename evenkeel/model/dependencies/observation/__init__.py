@@ -27,12 +27,13 @@ Connect = Callable[[], Prometheus | None]
 
 
 def observe_dependencies(
-    snapshot: Snapshot, connect: Connect | None = None, samples: ConnectionSamples | None = None
+    snapshot: Snapshot, connect: Connect | None = None, samples: ConnectionSamples | None = None, namespace: str = ""
 ) -> Observations:
     """Return the dependencies that the given sources show among the objects of `snapshot`.
 
     `samples` come from `conntrack.sample_connections`, and must have been taken just before the snapshot was read. A
-    source that can't be read becomes a gap, so nothing is raised.
+    source that can't be read becomes a gap, so nothing is raised. With a `namespace`, the gaps in the calls of other
+    namespaces' workloads are left out.
     """
     inventory = Inventory(readable_part(snapshot))
     detections: list[Edge | Gap] = []
@@ -43,12 +44,14 @@ def observe_dependencies(
         detections.append(Gap(PROMETHEUS_UNREADABLE, str(error)))
     if samples is not None:
         detections += connections.detect(inventory, samples)
+    foreign = {each.reference for each in inventory.components if namespace not in ("", each.namespace)}
     edges: dict[tuple[str, str], Edge] = {}
     for edge in detections:
         if isinstance(edge, Edge):
             edges.setdefault((edge.source, edge.target), edge)
-    gaps = gap_sentences(gap for gap in detections if isinstance(gap, Gap))
-    return Observations([edges[ends] for ends in sorted(edges)], gaps)
+    gaps = [gap for gap in detections if isinstance(gap, Gap) and gap.subject not in foreign]
+    gaps = [gap for gap in gaps if samples is None or gap.problem != NO_METRICS]  # most clusters have no service mesh
+    return Observations([edges[ends] for ends in sorted(edges)], gap_sentences(gaps))
 
 
 def _from_prometheus(snapshot: Snapshot, inventory: Inventory, prometheus: Prometheus) -> Iterator[Edge | Gap]:
