@@ -104,6 +104,9 @@ class _View:
     def _lasting(self, service: str, dependency: str, hit: str) -> Iterator[Sighting]:
         """Yield why `service` still failed at the end. One that came back with a service that it calls is left out."""
         trial = self.trial
+        for journey in (each for each in trial.requests if dependency and trial.resumed.get(each.name) == service):
+            evidence = f"even new work of {journey.name} was not done after the fault was over; a restart cured it"
+            yield self._sighting(Kind.NO_RECOVERY, (service, dependency), evidence, journey, is_stalled=True)
         is_root = service in trial.restarted or self.application.is_root(service, trial.failing)
         if service not in trial.failing or not is_root:
             return

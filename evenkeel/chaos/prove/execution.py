@@ -52,6 +52,7 @@ class Executor:
     traffic: Traffic
     broken: set[str] = field(default_factory=set)  # the services that nothing could cure, so that nobody waits for them
     problems: list[str] = field(default_factory=list)
+    _undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
 
     def run(
         self,
@@ -109,8 +110,8 @@ class Executor:
             for each in control_group.members(trial, application):
                 if not each.is_failing and len(trial.failures(each)) < control_group.MIN_BYSTANDER_FAILURES:
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
-        restarted = self._repair(application, trial)
-        return result, replace(trial, restarted=restarted, work=traffic.settle(healthy))
+        trial = replace(trial, restarted=self._repair(application, trial))
+        return result, self._with_work(application, trial)
 
     def _baseline(self, application: Application, *, long: bool) -> set[str]:
         """Wait for an undisturbed application, and return the names of the clients whose calls succeed."""
@@ -126,6 +127,7 @@ class Executor:
             for each in traffic.requests():
                 traffic.add_undisturbed(each, start, inf)
         traffic.forget(time.monotonic() - 2 * STEADY_S)
+        traffic.forget_work(self._undisturbed_since)
         return names
 
     def _inject(
@@ -217,13 +219,29 @@ class Executor:
 
     def _repair(self, application: Application, trial: Trial) -> dict[str, bool]:
         affected = application.affected(trial.fault)
-        callers = {call.caller for call in application.calls}  # a restart can cure only a client
-        suspects = (affected & callers & {*trial.failing} & self.traffic.failing()) - _replaced(
-            application, trial.fault
-        )
+        suspects = _curable(application, trial.fault) & {*trial.failing} & self.traffic.failing()
         helped = self.restart(application, suspects, durations.broken_callers(application, trial.fault))
         self.broken |= self.traffic.failing() & affected  # any other is late damage
         return helped
+
+    def _with_work(self, application: Application, trial: Trial) -> Trial:
+        """Check the journeys' work. If new work is not done either, restart one caller after another until it is."""
+        traffic = self.traffic
+        work = traffic.settle(trial.healthy)
+        losing = [name for name, each in work.items() if each.lost]
+        stalled = traffic.stalled(losing)
+        resumed: dict[str, str] = {}
+        callers = sorted(_curable(application, trial.fault) - {*trial.restarted})
+        for name in sorted(callers, key=lambda name: bool(application.services[name].app.service)):  # workers first
+            if stalled:
+                self.restart(application, (), [name])
+                resumed |= dict.fromkeys(stalled - traffic.stalled(stalled), name)
+                stalled -= resumed.keys()
+        if resumed:  # what had only been waiting is done by now
+            work = traffic.settle(trial.healthy)
+        traffic.given_up |= stalled
+        self._undisturbed_since = max(self._undisturbed_since, time.monotonic() if losing else trial.healthy)
+        return replace(trial, work=work, resumed=resumed)
 
     def restart(
         self, application: Application, failing: Collection[str], known: Collection[str] = ()
@@ -245,6 +263,7 @@ class Executor:
             traffic.wait_until_steady(left, CURE_TIMEOUT_S if traffic.failing().isdisjoint(done) else 0, since=now)
             left &= traffic.failing()
             helped |= {name: name not in left for name in done}
+            self._undisturbed_since = time.monotonic()
         self.broken |= left
         return helped
 
@@ -257,9 +276,11 @@ class Executor:
         return True
 
 
-def _replaced(application: Application, fault: PlannedFault) -> set[str]:
-    """Return the services that the fault itself has restarted, so that another restart would show nothing."""
-    return set(fault.targets) if fault.kind in (Scenario.POD, Scenario.ROLLOUT, Stage.GONE) else set()
+def _curable(application: Application, fault: PlannedFault) -> set[str]:
+    """Return the services that a restart may cure: the clients that the fault has disturbed, but not replaced."""
+    replaced = fault.targets if fault.kind in (Scenario.POD, Scenario.ROLLOUT, Stage.GONE) else ()
+    clients = {call.caller for call in application.calls if not application.services[call.caller].unsupported_reason}
+    return (application.affected(fault) & clients).difference(replaced)
 
 
 def _hold(block: Block, until: float) -> None:

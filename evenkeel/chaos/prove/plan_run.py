@@ -109,7 +109,7 @@ class PlanRun:
     @property
     def problems(self) -> list[str]:
         """What the run has left broken."""
-        broken = sorted(filter(None, self._executor.broken))
+        broken = sorted(filter(None, self._executor.broken | self._executor.traffic.given_up))
         return [*self._executor.problems, *(f"{name} still fails, and needs your attention" for name in broken)]
 
     def make_plan(self, *, read_only: bool = False) -> None:
@@ -126,6 +126,7 @@ class PlanRun:
                 self._executor.traffic.start()
                 with self._executor.traffic.with_locust():
                     self._observe(self.settings)
+                self._executor.traffic.require_done_work()
         self.plan = self._replanner.plan(self.application, self._pending())
 
     def close(self) -> None:

@@ -12,9 +12,9 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness
 from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.prove import causes, durations, experiments
+from evenkeel.chaos.prove import durations, experiments
 from evenkeel.chaos.prove.model import Application, Service
-from evenkeel.chaos.prove.trial import Sighting
+from evenkeel.chaos.prove.trial import STEADY_S, Sighting
 from evenkeel.report.plan import describe_weakness, remedy
 
 FOLDER = "tests"
@@ -115,6 +115,9 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
     else:
         locustfile = Path(settings.locustfile or settings.load_profile().traffic.locustfile)
         client = _call("locust", str(locustfile.absolute()))  # the test would look beside its own file
+    if sighting.is_stalled:
+        later = _block(f"{client} as later", [f"time.sleep({STEADY_S:.0f})"])
+        return [*_block(f"{client} as client", lines), *later, "assert later.lost == 0"]
     return _block(f"{client} as client", lines)
 
 
@@ -159,6 +162,8 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     kind, subject = sighting.weakness.kind, sighting.subject
     service = application.services[sighting.weakness.service]
     recovers = f"eventually(client.succeeding, within_s={durations.RESPOND_WITHIN_S:.0f})"
+    if sighting.is_stalled:
+        return [], [recovers, f"time.sleep({durations.RESPOND_WITHIN_S:.0f})  # for reconnecting"]
     if sighting.lasts:
         return [], [recovers] if sighting.requests else []  # the block itself waits for Ready pods
     if kind is Kind.WORK_LOST:
@@ -174,6 +179,6 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     if kind is Kind.LIMIT_EXCEEDED:
         return [_recovery(subject.kind, service), recovers], [f"assert client.max_outage_s <= {sighting.limit_s:g}"]
     if kind is Kind.READY_TOO_EARLY and (subject.scenario is Scenario.POD or service.replicas < 2):
-        waits = [_recovery(subject.kind, service), f"time.sleep({causes.PROPAGATION_S:.0f})"]
+        waits = [_recovery(subject.kind, service), f"time.sleep({durations.PROPAGATION_S:.0f})"]
         return [*waits, "assert client.succeeding()"], []
     return [], [recovers, "assert client.failed == 0"]

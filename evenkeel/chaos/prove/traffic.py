@@ -12,8 +12,8 @@ from math import inf
 from msgspec.structs import replace
 
 from evenkeel.base import progress
-from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.functions.journeys import Journey, Settlement
+from evenkeel.base.timing.waiting import attempts, wait_until
+from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import placements, routes, service_requests
 from evenkeel.chaos.clients.probes.service_requests import LIFETIME_S, Sender
@@ -31,6 +31,9 @@ from evenkeel.kube.rest import Rest
 
 POLL_S = 0.5
 MAX_LAG_S = 5.0  # a probe pod whose log is older is replaced
+NEW_WORK = 6  # calls, so that one broken replica of two hardly goes unnoticed
+NEW_WORK_TIMEOUT_S = 30.0
+STALLED = "its work has not been done since an earlier fault"
 DNS = replace(routes.DNS_TARGET, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
 
 
@@ -47,11 +50,12 @@ class Traffic:
         self.context = ExperimentContext(cluster, Rest.for_cluster(cluster), probed)
         self.targets: Sequence[Target] = ()
         self._journeys = [Journey(reference) for reference in self._profile.journeys]
+        self.given_up: set[str] = set()  # the journeys whose work is not done any more
         self._locust: UserTraffic | None = None
         self._stack = ExitStack()
         self._sending = self._stack.enter_context(ExitStack())
         self._sender: Sender | None = None
-        self._sender_started = self._started = self._settled = time.monotonic()
+        self._sender_started = self._started = time.monotonic()
         self._sent: Counter[str] = Counter()
         self._failed: Counter[str] = Counter()
 
@@ -159,9 +163,30 @@ class Traffic:
         return {each.service for each in self.requests() if each.service and each.is_failing} | self.unready()
 
     def settle(self, until: float) -> dict[str, Settlement]:
-        """Check the work that each journey had accepted by that time, and has not been checked."""
-        since, self._settled = self._settled, until
-        return {journey.name: journey.settle(until, since=since) for journey in self._journeys}
+        """Check the work that each journey had accepted by that time, and since `forget_work`."""
+        return {
+            each.name: Settlement(0, 0, STALLED) if each.name in self.given_up else each.settle(until)
+            for each in self._journeys
+        }
+
+    def require_done_work(self) -> None:
+        """Raise `JourneyError` if a journey's checks fail without any fault, since each fault would be blamed."""
+        for journey in self._journeys:
+            if (work := journey.settle(time.monotonic())).lost:
+                problem = f"{work.lost} of its {work.accepted} checks don't hold without any fault; correct its check"
+                raise JourneyError(journey.reference, problem)
+
+    def stalled(self, names: Collection[str]) -> set[str]:
+        """Return those of the named journeys whose work is not done even if it is submitted from now on."""
+        since = time.monotonic()
+        journeys = [each for each in self._journeys if each.name in names]
+        wait_until(lambda: all(len(each.checks(since)) >= NEW_WORK for each in journeys), NEW_WORK_TIMEOUT_S)
+        return {each.name for each in journeys if each.settle(time.monotonic(), since=since).lost}
+
+    def forget_work(self, before: float) -> None:
+        """Never check the work again that was accepted before that time."""
+        for journey in self._journeys:
+            journey.forget(before)
 
     def add_undisturbed(self, requests: Requests, start: float, end: float) -> None:
         """Count a client's calls in a period in which no fault should have affected it."""

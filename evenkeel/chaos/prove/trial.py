@@ -105,6 +105,7 @@ class Trial:
     failing: Collection[str] = ()  # the services that still failed, or were not Ready, at the end
     restarted: Mapping[str, bool] = field(default_factory=dict)  # the services that were restarted: whether it helped
     work: Mapping[str, Settlement] = field(default_factory=dict)  # by the name of a journey
+    resumed: Mapping[str, str] = field(default_factory=dict)  # by stalled journey, the service whose restart cured it
     liveness_kills: Mapping[str, int] = field(default_factory=dict)  # by the UID of a pod
     unused: Collection[str] = ()  # the targets of a fault on calls that had no packet
     cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine
@@ -153,6 +154,7 @@ class Sighting:
     requests: Requests | None = None  # those that showed it
     error: str = ""  # their most frequent one
     lasts: bool = False  # they kept failing
+    is_stalled: bool = False  # the journey's calls succeed, but its new work is not done either
     is_faint: bool = False  # so few failed that its repetition needs a longer baseline
     rivals: frozenset[str] = frozenset()  # the other targets of the same fault that may be to blame
     is_predicted: bool = False  # the estimate says the same, which takes the place of a repetition

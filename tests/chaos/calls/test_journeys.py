@@ -182,6 +182,7 @@ def test_only_calls_that_ended_in_time_and_in_the_period_are_settled() -> None:
     calls = [call for call in journey.history(0).calls if call.ok]
     assert journey.settle(math.inf, 0) == (len(calls), 0, "")
     assert journey.settle(calls[3].start, 0, since=calls[1].start) == (2, 0, "")
+    journey.forget(calls[1].start)
     assert journey.settle(calls[3].start, 0).accepted == 2
 
 

@@ -112,6 +112,11 @@ def test_a_restart_tells_a_stuck_caller_from_a_dependency_that_lost_its_data(cur
     assert found(fault(Scenario.POD, DB), requests(WEB, Failing(1)), restarted={WEB: cured}) == {key}
 
 
+@pytest.mark.parametrize("planned", [fault(Scenario.ROLLOUT, DB), SILENT, GONE])
+def test_a_caller_that_does_no_work_until_its_restart_does_not_recover(planned: PlannedFault) -> None:
+    assert found(planned, journey(), resumed={"buy": WEB}) == {(Kind.NO_RECOVERY, WEB, DB)}
+
+
 @pytest.mark.parametrize(("lost", "keys"), [(4, {(Kind.WORK_LOST, WEB)}), (0, set())])
 def test_only_work_that_never_passes_its_check_is_lost(lost: int, keys: set[tuple[str, ...]]) -> None:
     assert found(KILL, journey(Failing(1, 3)), work={"buy": Settlement(19, lost, "")}) == keys

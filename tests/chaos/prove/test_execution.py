@@ -10,6 +10,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from evenkeel.base.result.matrix import Scenario
+from evenkeel.chaos.clients.functions.journeys import JourneyError, Settlement
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import FaultTimes
@@ -42,6 +43,7 @@ def restarted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, MagicMock]:
     traffic = MagicMock(requests=lambda: sent, failing=lambda: set(failing), pods=list, noise={})
+    traffic.stalled.return_value = set()
     traffic.context.cluster.cpu_usage.return_value = None
     return Executor(Settings(profile="kind"), traffic), traffic
 
@@ -75,6 +77,29 @@ def test_a_caller_whose_container_restarted_gets_the_time_to_start(restarts: lis
     running._watch(replace(SHOP, services={**SHOP.services, WEB: service(WEB, start_s=40)}), KILL, 0, 25, 0)
     waits = [each.args for each in traffic.wait_until_steady.call_args_list]
     assert max(timeout_s for services, timeout_s in waits if WEB in services) == longest_s
+
+
+@pytest.mark.parametrize(
+    ("cure", "names", "resumed"),
+    [("", [], {}), ("web", ["web"], {"buy": WEB}), ("nothing", ["web"], {})],
+    ids=["new work is done", "a caller is stuck", "no restart helps"],
+)
+def test_work_that_stays_undone_is_cured_or_given_up_so_that_no_later_fault_is_blamed(
+    restarted: list[str], cure: str, names: list[str], resumed: dict[str, str]
+) -> None:
+    running, traffic = executor(requests(WEB))
+    traffic.given_up = set()
+    traffic.settle.return_value = {"buy": Settlement(19, 4, "")}
+    traffic.stalled = lambda journeys: set() if cure in ("", *restarted) else set(journeys)
+    _, recorded = running.run(SHOP, KILL, running.settings)
+    assert recorded is not None
+    assert (restarted, recorded.resumed, traffic.given_up) == (names, resumed, {"buy"} if cure == "nothing" else set())
+
+
+def test_a_journey_whose_check_fails_without_any_fault_is_refused() -> None:
+    journey = MagicMock(settle=lambda _: Settlement(19, 19, ""))
+    with pytest.raises(JourneyError):
+        Traffic.require_done_work(MagicMock(_journeys=[journey]))
 
 
 def test_nothing_is_restarted_or_judged_after_an_interrupt(restarted: list[str]) -> None:

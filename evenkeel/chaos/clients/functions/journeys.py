@@ -64,14 +64,21 @@ class Journey:
         return replace(history, problem=(self._pytest.failure() if self._pytest else "") or history.problem)
 
     def settle(self, until: float, patience_s: float = 30, since: float = -math.inf) -> Settlement:
-        """Evaluate the checks of the calls that ended from `since` to `until`, and forget those of earlier calls.
+        """Evaluate the checks of the calls that ended from `since` to `until`.
 
         Checks that have held before are evaluated again, because a fault can lose what was already stored.
         """
+        return settling.settle(self.checks(since, until), self.schedule.timeout_s, patience_s)
+
+    def checks(self, since: float, until: float = math.inf) -> list[Check]:
+        """Return the checks of the calls that ended in that period."""
         with self._lock:
-            self._checks = [(ended, check) for ended, check in self._checks if ended >= since]
-            checks = [check for ended, check in self._checks if ended <= until]
-        return settling.settle(checks, self.schedule.timeout_s, patience_s)
+            return [check for ended, check in self._checks if since <= ended <= until]
+
+    def forget(self, before: float) -> None:
+        """Drop the checks of the calls that ended before that time."""
+        with self._lock:
+            self._checks = [(ended, check) for ended, check in self._checks if ended >= before]
 
     def stop(self) -> None:
         """End the calls and any child process. `settle` still works, and a second call does nothing."""
