@@ -43,7 +43,7 @@ def plan_text(plan: Plan, blast_radii: Sequence[Sequence[str]], name: str, prefi
             tested = [subject.service.removeprefix(prefix) for subject in fault.subjects]
             lines.append(f"       tests {join_truncated(tested, 8)}")
     lines += (
-        ["A fault that shows a weakness is repeated, and a service that stays broken is restarted."]
+        ["A fault that shows a weakness is repeated. What stays broken is restarted, and then what it calls."]
         if plan.faults
         else []
     )

@@ -47,6 +47,10 @@ _WEAKNESSES = {
         "Missing timeout: {service} keeps waiting when {dependency} does not respond.",
         "Give that call a timeout of a few seconds, both for connecting and for the response.",
     ),
+    WeaknessKind.SLOW_FALLBACK: (
+        "Slow fallback: {service} can serve without {dependency}, but responds too late.",
+        "Limit the total time of that call, with all of its retries, to a part of the request's timeout.",
+    ),
     WeaknessKind.COUPLED_READINESS: (
         "Readiness tied to a dependency: {service} turns unready without {dependency}, although it can serve.",
         "Let its readiness probe check only its own process.",

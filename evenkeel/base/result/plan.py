@@ -80,6 +80,7 @@ class WeaknessKind(StrEnum):
     WORK_LOST = "work-lost"
     NO_RECOVERY = "no-recovery"
     MISSING_TIMEOUT = "missing-timeout"
+    SLOW_FALLBACK = "slow-fallback"
     COUPLED_READINESS = "coupled-readiness"
     COUPLED_LIVENESS = "coupled-liveness"
     COUPLED_START = "coupled-start"

@@ -113,15 +113,17 @@ class _View:
         requests = next((each for each in trial.of([service]) if each.is_failing), None)
         what = f"{requests.label} still failed ({_usual_error(trial.failures(requests))})" if requests else "not Ready"
         evidence = f"{what} {trial.ended - trial.healthy:.0f} s after the fault was over"
+        cure = f"; a restart of {trial.cured_by[service]} cured it" if service in trial.cured_by else ""
         if service == hit and not dependency:
-            yield self._sighting(Kind.FAILED_REQUESTS, (hit, ""), evidence, requests, lasts=True)
+            yield self._sighting(Kind.FAILED_REQUESTS, (hit, ""), evidence + cure, requests, lasts=True)
         elif not trial.restarted.get(service, True):
             kind = Kind.FAILED_REQUESTS if service == hit else Kind.STATE_LOST
-            yield self._sighting(kind, (hit, ""), f"{evidence}, and after a restart too", requests, lasts=True)
+            yield self._sighting(kind, (hit, ""), f"{evidence}, and after a restart too{cure}", requests, lasts=True)
         elif trial.fault.kind is Stage.GONE and (hung := self._hung(service)):
             evidence = f"{count(len(hung), 'request')} got no response in {HANG_S:g} s, and {evidence}"
             yield self._sighting(Kind.MISSING_TIMEOUT, (service, dependency), evidence, requests, lasts=True)
         else:
+            evidence += ", with a pod that had started without it" if trial.fault.kind is Stage.AWAY_AT_START else ""
             evidence += "; a restart cured it" if trial.restarted.get(service) else ""
             yield self._sighting(Kind.NO_RECOVERY, (service, dependency), evidence, requests, lasts=True)
 
@@ -314,6 +316,10 @@ class _Caller(_View):
         if requests := next(filter(None, (hanging(trial, each, until) for each in witnesses)), None):
             evidence = f"{requests.label} got no response within {HANG_S:g} s"
             yield self._sighting(Kind.MISSING_TIMEOUT, self._names, evidence, requests, error=ERRORS[Outcome.TIMEOUT])
+        elif requests := _falling_back_late(trial, caller, until):
+            evidence = f"{self._summary(requests)}, although their responses were right"
+            yield self._sighting(Kind.SLOW_FALLBACK, self._names, evidence, requests)
+            return
         if not (self.call.expected or is_explained) and (requests := needing(trial, self.call.caller)):
             yield self._sighting(Kind.HIDDEN_DEPENDENCY, self._names, self._summary(requests), requests)
 
@@ -352,11 +358,26 @@ def hanging(trial: Trial, service: str, until: float = inf) -> Requests | None:
 
     Later calls don't count: they may only have queued behind calls that do time out.
     """
-    for requests in trial.of([service]):
-        sent = requests.started_between(trial.in_place, min(until, trial.in_place + UNQUEUED_S, trial.lifted - HANG_S))
-        if len(sent) >= MIN_CALLS and _mostly(sent, lambda call: outcome(call) is Outcome.TIMEOUT):
+    for requests, sent in _first_calls(trial, service, until):
+        if _mostly(sent, lambda call: outcome(call) is Outcome.TIMEOUT):
             return requests
     return None
+
+
+def _falling_back_late(trial: Trial, service: str, until: float) -> Requests | None:
+    """Return a request that was mostly too late in the fault's first seconds, although some responses were right."""
+    for requests, sent in _first_calls(trial, service, until):
+        outcomes = Counter(outcome(call) for call in sent if call.error)
+        if outcomes[Outcome.OK] and outcomes[Outcome.OK] + outcomes[Outcome.TIMEOUT] >= MOST * len(sent):
+            return requests
+    return None
+
+
+def _first_calls(trial: Trial, service: str, until: float) -> Iterator[tuple[Requests, list[Call]]]:
+    for requests in trial.of([service]):
+        sent = requests.started_between(trial.in_place, min(until, trial.in_place + UNQUEUED_S, trial.lifted - HANG_S))
+        if len(sent) >= MIN_CALLS:
+            yield requests, sent
 
 
 def needing(trial: Trial, service: str) -> Requests | None:

@@ -110,8 +110,7 @@ class Executor:
             for each in control_group.members(trial, application):
                 if not each.is_failing and len(trial.failures(each)) < control_group.MIN_BYSTANDER_FAILURES:
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
-        trial = replace(trial, restarted=self._repair(application, trial))
-        return result, self._with_work(application, trial)
+        return result, self._with_work(application, self._repaired(application, trial))
 
     def _baseline(self, application: Application, *, long: bool) -> set[str]:
         """Wait for an undisturbed application, and return the names of the clients whose calls succeed."""
@@ -217,12 +216,26 @@ class Executor:
             if starting.isdisjoint(self.traffic.failing()):  # the time of their callers begins only now
                 self.traffic.wait_until_steady(awaited, RESPOND_WITHIN_S, since=healthy)
 
-    def _repair(self, application: Application, trial: Trial) -> dict[str, bool]:
-        affected = application.affected(trial.fault)
-        suspects = _curable(application, trial.fault) & {*trial.failing} & self.traffic.failing()
-        helped = self.restart(application, suspects, durations.broken_callers(application, trial.fault))
-        self.broken |= self.traffic.failing() & affected  # any other is late damage
-        return helped
+    def _repaired(self, application: Application, trial: Trial) -> Trial:
+        """Restart what the fault has left broken, and then what that calls. Otherwise the fault can't be repeated."""
+        traffic, affected = self.traffic, application.affected(trial.fault)
+        suspects = _curable(application, trial.fault) & {*trial.failing} & traffic.failing()
+        restarted = self.restart(application, suspects, durations.broken_callers(application, trial.fault))
+        stuck = affected & {*trial.failing} & traffic.failing()
+        cured_by: dict[str, str] = {}
+        for name in application.nearest_first(stuck):
+            if stuck and name not in restarted and self._restart_with_callers(application, name):
+                traffic.wait_until_steady(stuck, CURE_TIMEOUT_S, since=time.monotonic())
+                cured_by |= dict.fromkeys(stuck - traffic.failing(), name)
+                stuck -= cured_by.keys()
+        self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # any other is late damage
+        return replace(trial, restarted=restarted, cured_by=cured_by)
+
+    def _restart_with_callers(self, application: Application, name: str) -> bool:
+        """Restart a service, and then the callers that are known not to recover from that."""
+        progress.report(f"restarting {name}, which may keep others from recovering")
+        callers = [call.caller for call in application.calls if call.breaks_caller and call.dependency == name]
+        return all(self._restart(application, each) for each in (name, *callers))
 
     def _with_work(self, application: Application, trial: Trial) -> Trial:
         """Check the journeys' work. If new work is not done either, restart one caller after another until it is."""
@@ -263,7 +276,6 @@ class Executor:
             traffic.wait_until_steady(left, CURE_TIMEOUT_S if traffic.failing().isdisjoint(done) else 0, since=now)
             left &= traffic.failing()
             helped |= {name: name not in left for name in done}
-            self._undisturbed_since = time.monotonic()
         self.broken |= left
         return helped
 
@@ -273,6 +285,8 @@ class Executor:
         except ClusterError as error:
             self.problems.append(str(error))
             return False
+        finally:
+            self._undisturbed_since = time.monotonic()
         return True
 
 

@@ -32,7 +32,7 @@ def exceeded(
         limit_s = outcome.cell.allowed_s or 0.0
         assert outcome.measurement is not None
         impact, condition = outcome.measurement.impact, outcome.cell.scenario.traits.condition
-        evidence = f"{impact.share:.0%} of its requests fail for {impact.seconds:.0f} s if {condition}"
+        evidence = f"{impact.share:.0%} of its requests fail for {impact.seconds:.1f} s if {condition}"
         evidence += f"; the limit is {limit_s:g} s"
         is_predicted = outcome.measurement.estimate.exceeds_limit
         suspects = application.suspects(fault, "" if fault.hits_nodes else name)
@@ -62,7 +62,7 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
             cells = [application.cell(Subject(name, scenario)) for name in affected]
             limits = [inf if cell.allowed_s is None or cell.waived else cell.allowed_s for cell in cells if cell]
             if outage_s > max(limit_s := max(limits, default=inf), outages.RESOLUTION_S):
-                evidence = f"{requests.name} fails for {outage_s:.0f} s if {scenario.traits.condition}"
+                evidence = f"{requests.name} fails for {outage_s:.1f} s if {scenario.traits.condition}"
                 yield Sighting(
                     weakness=_weakness(application, target, f"{evidence}; the limit is {limit_s:g} s"),
                     subject=fault.subject_for(target, target),

@@ -145,6 +145,12 @@ class Application:
             reached |= further
         return reached
 
+    def nearest_first(self, services: Collection[str]) -> list[str]:
+        """Return these services and the testable ones that they call, each before its dependencies."""
+        needed = {each for service in services for each in self.needs(service, with_soft=True)}
+        own = (name for name, service in self.services.items() if name in needed and not service.unsupported_reason)
+        return sorted(own, key=lambda name: (-len(self.needs(name, with_soft=True)), name))
+
     def is_root(self, service: str, failing: Collection[str]) -> bool:
         """Return whether `service` calls none of the other `failing` ones, except those that call it too."""
         return (self.needs(service, with_soft=True) - self.callers_of(service)).isdisjoint(failing)

@@ -249,11 +249,11 @@ class PlanRun:
         self._replanner.learn_from(fault, time.monotonic() - started if is_typical else None)
         if trial is not None:
             logger.info("fault %d: processes waited for a CPU %.0f%% of the time", len(results), 100 * trial.cpu_wait)
-        outcome = shorten(self._outcome(results, known), REASON_WIDTH, placeholder=" …")
+        outcome = shorten(self._outcome(fault, results, known), REASON_WIDTH, placeholder=" …")
         progress.report(f"fault {len(results)}: {outcome}")
         return results[-1]
 
-    def _outcome(self, results: Sequence[Result], known: int) -> str:
+    def _outcome(self, fault: PlannedFault, results: Sequence[Result], known: int) -> str:
         """Describe the latest fault, before which `known` weaknesses were confirmed."""
 
         def shown_now(weaknesses: Iterable[Weakness]) -> str:
@@ -267,11 +267,12 @@ class PlanRun:
             "to be repeated": shown_now(suspected),
             "seen again": shown_now(self.findings.weaknesses[:known]),
         }
-        reason = "" if results[-1].verdict is PASS else f": {bare_reason(results[-1])}"
-        return (
-            "; ".join(f"{state}: {names}" for state, names in shown.items() if names)
-            or f"{results[-1].verdict}{reason}"
-        )
+        if any(shown.values()):
+            return "; ".join(f"{state}: {names}" for state, names in shown.items() if names)
+        if results[-1].verdict is not PASS:
+            return f"{results[-1].verdict}: {bare_reason(results[-1])}"
+        omitted = [self.findings.unmeasured[each] for each in fault.subjects if each in self.findings.unmeasured]
+        return f"not tested: {omitted[0].subject}: {omitted[0].reason}" if omitted else PASS
 
     def _complete(self, application: Application, sighting: Sighting) -> Weakness:
         weakness = sighting.weakness

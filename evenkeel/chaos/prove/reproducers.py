@@ -144,7 +144,7 @@ def _fault(application: Application, sighting: Sighting, within: list[str]) -> l
 
 
 def _hold_s(kind: Kind, caller: Service) -> float:
-    if kind is Kind.MISSING_TIMEOUT:
+    if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK):
         return durations.MIN_HOLD_S  # later requests may queue behind calls that do time out
     return durations.hold_s(caller) + (caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0)
 

@@ -104,6 +104,7 @@ class Trial:
     noise: Mapping[str, float] = field(default_factory=dict)  # the share of each client's calls that fails undisturbed
     failing: Collection[str] = ()  # the services that still failed, or were not Ready, at the end
     restarted: Mapping[str, bool] = field(default_factory=dict)  # the services that were restarted: whether it helped
+    cured_by: Mapping[str, str] = field(default_factory=dict)  # for the others, the service whose restart helped
     work: Mapping[str, Settlement] = field(default_factory=dict)  # by the name of a journey
     resumed: Mapping[str, str] = field(default_factory=dict)  # by stalled journey, the service whose restart cured it
     liveness_kills: Mapping[str, int] = field(default_factory=dict)  # by the UID of a pod

@@ -117,6 +117,18 @@ def test_a_caller_that_does_no_work_until_its_restart_does_not_recover(planned: 
     assert found(planned, journey(), resumed={"buy": WEB}) == {(Kind.NO_RECOVERY, WEB, DB)}
 
 
+@pytest.mark.parametrize(
+    ("failing", "keys"),
+    [
+        pytest.param(Failing(1, 20, Outcome.OK, 200, 7), {(Kind.SLOW_FALLBACK, WEB, DB)}, id="right, but late"),
+        pytest.param(Failing(1, 20, Outcome.OK, 200, 0.5), set(), id="right, and in time"),
+        pytest.param(Failing(1, 20, duration_s=7), set(), id="it needs the dependency"),
+    ],
+)
+def test_a_fallback_that_takes_longer_than_the_request_may_is_slow(failing: Failing, keys: set[Any]) -> None:
+    assert found(SILENT, requests(WEB, failing)) == keys
+
+
 @pytest.mark.parametrize(("lost", "keys"), [(4, {(Kind.WORK_LOST, WEB)}), (0, set())])
 def test_only_work_that_never_passes_its_check_is_lost(lost: int, keys: set[tuple[str, ...]]) -> None:
     assert found(KILL, journey(Failing(1, 3)), work={"buy": Settlement(19, lost, "")}) == keys

@@ -48,11 +48,19 @@ def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, 
     return Executor(Settings(profile="kind"), traffic), traffic
 
 
-def test_only_a_caller_that_the_fault_has_broken_is_restarted(restarted: list[str]) -> None:
+def test_what_the_fault_has_broken_is_restarted_before_what_it_calls(restarted: list[str]) -> None:
     running, _ = executor(requests(WEB, Failing(1)), requests(API, Failing(1)), failing=[WEB, API])
     _, recorded = running.run(SHOP, KILL, running.settings)
     assert recorded is not None
-    assert (restarted, recorded.restarted, running.broken) == (["web"], {WEB: False}, {WEB})
+    assert (restarted, recorded.restarted, running.broken) == (["web", "db"], {WEB: False}, {WEB})
+
+
+def test_a_service_that_the_restart_of_its_dependency_cures_can_be_tested_again(restarted: list[str]) -> None:
+    running, traffic = executor(requests(WEB, Failing(1)))
+    traffic.failing = lambda: set() if "db" in restarted else {WEB}
+    _, recorded = running.run(SHOP, KILL, running.settings)
+    assert recorded is not None
+    assert (recorded.cured_by, running.broken) == ({WEB: DB}, set())
 
 
 @pytest.mark.parametrize(

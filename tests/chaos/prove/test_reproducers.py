@@ -79,3 +79,10 @@ def test_the_command_disrupts_no_other_cluster_or_namespace_than_the_run() -> No
     command = reproducers.pytest_command(Settings(kubeconfig="kubeconfig", context="a", namespace="shop"), "tests")
     assert {"--kubeconfig=kubeconfig", "--context=a", "--namespace=shop"} <= set(command.split())
     assert "--accept-outage" not in command
+
+
+def test_a_stuck_worker_is_judged_by_the_work_that_is_submitted_after_the_fault() -> None:
+    [*_, test] = ast.parse(source(WeaknessKind.NO_RECOVERY, Stage.GONE, requests=journey(), is_stalled=True)).body
+    assert isinstance(test, ast.FunctionDef)
+    during, after, check = (ast.unparse(each) for each in test.body)
+    assert ("lost" in during, "chaos.fault" in after, check) == (False, False, "assert later.lost == 0")

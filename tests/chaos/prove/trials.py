@@ -9,6 +9,8 @@ from collections.abc import Callable, Iterable
 from math import inf
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Subject, Untested
 from evenkeel.chaos.clients.prober.config import Target
@@ -58,6 +60,9 @@ def requests(service: str, *periods: Failing, stalls: Iterable[tuple[float, floa
         at = START + seq / RATE
         period = next((each for each in periods if each.start <= at < each.end), Failing(at, at, Outcome.OK, 200))
         samples.append(Sample.of(name, seq, at, at, at + period.duration_s, period.outcome, period.status))
+    samples = [
+        replace(each, error="late") if each.ok and each.duration_s > target.timeout_s else each for each in samples
+    ]
     return Requests(name, CallHistory(samples, START, END, stalls=list(stalls)), service, target)
 
 
