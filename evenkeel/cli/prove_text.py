@@ -26,6 +26,10 @@ REACHABILITY_NOTE = (
     "These probes show that the service is reachable, not that it works. To test that, define an HTTP request, or a "
     "TCP request with `expect_text`, under `probes` in the policy."
 )
+REPAIR_NOTE = (
+    "A fault that shows a weakness is repeated. What stays broken is restarted, and then, if needed, the related "
+    "services that the plan rolls out."
+)
 NOTE_WIDTH = 145  # two lines
 MAX_LINES = 6  # of each list below the weaknesses; the report has all
 
@@ -42,11 +46,7 @@ def plan_text(plan: Plan, blast_radii: Sequence[Sequence[str]], name: str, prefi
         if fault.hits_nodes:
             tested = [subject.service.removeprefix(prefix) for subject in fault.subjects]
             lines.append(f"       tests {join_truncated(tested, 8)}")
-    lines += (
-        ["A fault that shows a weakness is repeated. What stays broken is restarted, and then what it calls."]
-        if plan.faults
-        else []
-    )
+    lines += [REPAIR_NOTE] if plan.faults else []
     if accepted := sorted({service for services in blast_radii for service in services}):
         lines.append(f"Accepted outages: {', '.join(accepted)}.")
     if any(fault.hits_nodes for fault in plan.faults):

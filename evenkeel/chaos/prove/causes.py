@@ -97,7 +97,7 @@ class _View:
 
     def _lost_work(self, service: str) -> Iterator[Sighting]:
         for requests in self.trial.requests:
-            if (work := self.trial.work.get(requests.name)) and work.lost:
+            if (work := self.trial.work.get(requests.name)) and work.lost and not work.problem:
                 evidence = f"{work.lost} of {work.accepted} accepted calls of {requests.name} never passed their check"
                 yield self._sighting(Kind.WORK_LOST, (service, ""), evidence, requests, is_faint=False)
 
@@ -365,8 +365,13 @@ def hanging(trial: Trial, service: str, until: float = inf) -> Requests | None:
 
 
 def _falling_back_late(trial: Trial, service: str, until: float) -> Requests | None:
-    """Return a request that was mostly too late in the fault's first seconds, although some responses were right."""
+    """Return a request that was mostly too late in the fault's first seconds, although some responses were right.
+
+    Only the user's own requests count, because the timeout of any other is a guess.
+    """
     for requests, sent in _first_calls(trial, service, until):
+        if not (requests.target and requests.target.functional):
+            continue
         outcomes = Counter(outcome(call) for call in sent if call.error)
         if outcomes[Outcome.OK] and outcomes[Outcome.OK] + outcomes[Outcome.TIMEOUT] >= MOST * len(sent):
             return requests

@@ -57,6 +57,7 @@ def omission(
         for name, each in trial.work.items()
         if each.lost and (trial.fault.hits_nodes or subject.stage is Stage.AWAY_AT_START)
     ]
+    reasons += [f"the work of {name} was done only after a restart of {cure}" for name, cure in trial.resumed.items()]
     reasons += filter(None, doubts if subject.stage or application.services[subject.service].app.service else ())
     if reasons:
         return Untested(subject, Omission.NOT_MEASURED, reasons[0])

@@ -1,11 +1,11 @@
-"""Runs one planned fault: baseline, blocks, a watch for late damage, and the restart of what stays broken."""
+"""Runs one planned fault: its baseline, its blocks, and a watch for late damage."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Sequence
 from contextlib import ExitStack, suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass
 from functools import partial
 from math import inf
 
@@ -16,7 +16,7 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.base.result.plan import Stage
 from evenkeel.base.result.verdict import merge
-from evenkeel.base.timing.waiting import attempts, run_concurrently
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
@@ -27,10 +27,11 @@ from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
-from evenkeel.chaos.prove import control_group, durations, experiments, health
-from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S, WATCH_S
+from evenkeel.chaos.prove import control_group, durations, experiments
+from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S, WARM_UP_S, WATCH_S
 from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.model import Application, PlannedFault
+from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import STEADY_S, Trial
 from evenkeel.chaos.result import PASS, Result, Target, checked, parse_timestamp
@@ -38,8 +39,6 @@ from evenkeel.kube.clusters.cluster import ClusterError
 
 BASELINE_TIMEOUT_S = 20.0
 LONG_BASELINE_S = 20.0
-WARM_UP_S = 60.0  # for which a service with new containers may keep failing, before that counts as lasting
-CURE_TIMEOUT_S = 20.0
 POLL_S = 0.2
 UNFINISHED = "the rollout did not finish in time; see why its new pods are not Ready"
 
@@ -50,9 +49,7 @@ class Executor:
 
     settings: Settings
     traffic: Traffic
-    broken: set[str] = field(default_factory=set)  # the services that nothing could cure, so that nobody waits for them
-    problems: list[str] = field(default_factory=list)
-    _undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
+    repairer: Repairer
 
     def run(
         self,
@@ -63,7 +60,6 @@ class Executor:
         remaining_s: float = inf,
         long_baseline: bool = False,
         watch_s: float = 0.0,
-        was_interrupted: Callable[[], bool] = lambda: False,
     ) -> tuple[Result, Trial | None]:
         """Return the fault's result, and its trial unless it did not run to its end.
 
@@ -80,7 +76,7 @@ class Executor:
             kills = pod_lives.liveness_kills(rest, namespace)
             cpu_usage = [traffic.context.cluster.cpu_usage()]
             result, times, unused = self._inject(application, fault, settings, remaining_s)
-            if times is None or was_interrupted():
+            if times is None or self.repairer.was_interrupted():
                 return result, None
             contention = starvation.contention([*cpu_usage, traffic.context.cluster.cpu_usage()])
             healthy = min(times.healthy, time.monotonic())
@@ -97,27 +93,30 @@ class Executor:
                 unsteady={each.service for each in requests if each.name not in steady},
                 pods=traffic.pods(),
                 noise=traffic.noise,
-                failing=traffic.failing() - self.broken,
+                failing=traffic.failing() - self.repairer.broken,
                 liveness_kills=pod_lives.liveness_kills(rest, namespace) - kills,
                 unused=unused,
                 cpu_wait=contention.cpu_wait_fraction if contention else 0.0,
             )
         if not experiments.needs_own_probes(fault, settings):
             result = structs.replace(result, targets=_targets(application, trial))
-        if control_group.overload(trial, application):  # what is only slow needs time, and a restart adds load
+        overload = control_group.overload(trial, application)
+        if overload:  # what is only slow needs time, and a restart adds load
             traffic.wait_until_steady(trial.failing, WARM_UP_S)
         else:
             for each in control_group.members(trial, application):
                 if not each.is_failing and len(trial.failures(each)) < control_group.MIN_BYSTANDER_FAILURES:
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
-        return result, self._with_work(application, self._repaired(application, trial))
+        return result, self.repairer.after(application, trial, is_overloaded=bool(overload))
 
     def _baseline(self, application: Application, *, long: bool) -> set[str]:
         """Wait for an undisturbed application, and return the names of the clients whose calls succeed."""
         traffic = self.traffic
-        traffic.wait_until_steady({"", *application.services} - self.broken, BASELINE_TIMEOUT_S)
+        traffic.wait_until_steady({"", *application.services} - self.repairer.broken, BASELINE_TIMEOUT_S)
         requests = traffic.requests()
-        self.broken = {each.service for each in requests if each.is_failing} | (self.broken & traffic.unready())
+        self.repairer.broken = {each.service for each in requests if each.is_failing} | (
+            self.repairer.broken & traffic.unready()
+        )
         names = {each.name for each in requests if each.is_steady}
         if long:
             progress.report(f"measuring the undisturbed application for {LONG_BASELINE_S:.0f} s")
@@ -126,7 +125,7 @@ class Executor:
             for each in traffic.requests():
                 traffic.add_undisturbed(each, start, inf)
         traffic.forget(time.monotonic() - 2 * STEADY_S)
-        traffic.forget_work(self._undisturbed_since)
+        traffic.forget_work(self.repairer.undisturbed_since)
         return names
 
     def _inject(
@@ -206,8 +205,8 @@ class Executor:
         known = {
             each for caller in durations.broken_callers(application, fault) for each in application.callers_of(caller)
         }
-        awaited = application.affected(fault) - self.broken - known
-        awaited |= set() if known or "" in self.broken else {""}
+        awaited = application.affected(fault) - self.repairer.broken - known
+        awaited |= set() if known or "" in self.repairer.broken else {""}
         self.traffic.wait_until_steady(awaited, healthy + RESPOND_WITHIN_S - time.monotonic(), since=healthy)
         started = (pod.services for pod in self.traffic.pods() if max([pod.created, *pod.restarts]) >= injected)
         if starting := awaited & self.traffic.failing() & set[str]().union(*started):
@@ -215,86 +214,6 @@ class Executor:
             self.traffic.wait_until_steady(starting, healthy + start_s - time.monotonic(), since=healthy)
             if starting.isdisjoint(self.traffic.failing()):  # the time of their callers begins only now
                 self.traffic.wait_until_steady(awaited, RESPOND_WITHIN_S, since=healthy)
-
-    def _repaired(self, application: Application, trial: Trial) -> Trial:
-        """Restart what the fault has left broken, and then what that calls. Otherwise the fault can't be repeated."""
-        traffic, affected = self.traffic, application.affected(trial.fault)
-        suspects = _curable(application, trial.fault) & {*trial.failing} & traffic.failing()
-        restarted = self.restart(application, suspects, durations.broken_callers(application, trial.fault))
-        stuck = affected & {*trial.failing} & traffic.failing()
-        cured_by: dict[str, str] = {}
-        for name in application.nearest_first(stuck):
-            if stuck and name not in restarted and self._restart_with_callers(application, name):
-                traffic.wait_until_steady(stuck, CURE_TIMEOUT_S, since=time.monotonic())
-                cured_by |= dict.fromkeys(stuck - traffic.failing(), name)
-                stuck -= cured_by.keys()
-        self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # any other is late damage
-        return replace(trial, restarted=restarted, cured_by=cured_by)
-
-    def _restart_with_callers(self, application: Application, name: str) -> bool:
-        """Restart a service, and then the callers that are known not to recover from that."""
-        progress.report(f"restarting {name}, which may keep others from recovering")
-        callers = [call.caller for call in application.calls if call.breaks_caller and call.dependency == name]
-        return all(self._restart(application, each) for each in (name, *callers))
-
-    def _with_work(self, application: Application, trial: Trial) -> Trial:
-        """Check the journeys' work. If new work is not done either, restart one caller after another until it is."""
-        traffic = self.traffic
-        work = traffic.settle(trial.healthy)
-        losing = [name for name, each in work.items() if each.lost]
-        stalled = traffic.stalled(losing)
-        resumed: dict[str, str] = {}
-        callers = sorted(_curable(application, trial.fault) - {*trial.restarted})
-        for name in sorted(callers, key=lambda name: bool(application.services[name].app.service)):  # workers first
-            if stalled:
-                self.restart(application, (), [name])
-                resumed |= dict.fromkeys(stalled - traffic.stalled(stalled), name)
-                stalled -= resumed.keys()
-        if resumed:  # what had only been waiting is done by now
-            work = traffic.settle(trial.healthy)
-        traffic.given_up |= stalled
-        self._undisturbed_since = max(self._undisturbed_since, time.monotonic() if losing else trial.healthy)
-        return replace(trial, work=work, resumed=resumed)
-
-    def restart(
-        self, application: Application, failing: Collection[str], known: Collection[str] = ()
-    ) -> dict[str, bool]:
-        """Restart the failing services, those that they call first, so that they don't spoil the next fault.
-
-        Return whether it has helped, for each one that needed it. The `known` ones are restarted in any case.
-        """
-        traffic = self.traffic
-        helped: dict[str, bool] = {}
-        left, tried = {*failing, *known}, set[str]()
-        while roots := [each for each in sorted(left - tried) if application.is_root(each, left)]:
-            tried.update(roots)
-            progress.report(f"restarting what does not recover by itself: {', '.join(roots)}")
-            restarted = run_concurrently(partial(self._restart, application), roots)
-            done = [name for name in roots if restarted[name]]
-            now = time.monotonic()
-            traffic.wait_until_steady(done, WARM_UP_S, since=now)
-            traffic.wait_until_steady(left, CURE_TIMEOUT_S if traffic.failing().isdisjoint(done) else 0, since=now)
-            left &= traffic.failing()
-            helped |= {name: name not in left for name in done}
-        self.broken |= left
-        return helped
-
-    def _restart(self, application: Application, name: str) -> bool:
-        try:
-            health.restart(self.settings, application.services[name].app)
-        except ClusterError as error:
-            self.problems.append(str(error))
-            return False
-        finally:
-            self._undisturbed_since = time.monotonic()
-        return True
-
-
-def _curable(application: Application, fault: PlannedFault) -> set[str]:
-    """Return the services that a restart may cure: the clients that the fault has disturbed, but not replaced."""
-    replaced = fault.targets if fault.kind in (Scenario.POD, Scenario.ROLLOUT, Stage.GONE) else ()
-    clients = {call.caller for call in application.calls if not application.services[call.caller].unsupported_reason}
-    return (application.affected(fault) & clients).difference(replaced)
 
 
 def _hold(block: Block, until: float) -> None:

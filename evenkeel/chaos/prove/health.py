@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import Application
@@ -27,7 +27,7 @@ def problems(settings: Settings, applications: Sequence[Application], timeout_s:
     return unhealthy
 
 
-def restart(settings: Settings, app: Application) -> None:
+def restart(settings: Settings, app: Application, was_interrupted: Callable[[], bool]) -> None:
     """Delete the pods of `app` gracefully and one at a time, and wait until they are gone and have been replaced.
 
     Raises:
@@ -41,6 +41,8 @@ def restart(settings: Settings, app: Application) -> None:
     if consent.refusals(radius, settings, settings.load_profile(), disposable=context.cluster.disposable):
         raise ClusterError(f"{app} stays broken, and deleting its only Ready pod needs --accept-outage; restart it")
     for pod in sorted(pods, key=lambda pod: pod.ready):  # those that serve nothing first
+        if was_interrupted():  # a signal does not reach this thread
+            return
         original = {each.metadata.uid for each in context.app_pods()}
         context.rest.delete_by_uid(resource_path("pods", pod.namespace, pod.name), pod.metadata.uid)
         for _ in attempts(RESTART_TIMEOUT_S, POLL_S):

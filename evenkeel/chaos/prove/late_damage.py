@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
 from evenkeel.chaos.prove.durations import WATCH_S
-from evenkeel.chaos.prove.execution import CURE_TIMEOUT_S, Executor
 from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.repair import CURE_TIMEOUT_S, Repairer
 from evenkeel.chaos.prove.trial import Sighting, Trial
 
 LAST_WATCH_S = 20.0  # after the last fault, which no other follows
@@ -23,8 +23,8 @@ class _Disturbance(NamedTuple):
 class LateDamage:
     """Remembers the latest fault that disturbed each service. Its repetition is watched for as long as it took."""
 
-    def __init__(self, executor: Executor) -> None:
-        self._executor = executor
+    def __init__(self, repairer: Repairer) -> None:
+        self._repairer = repairer
         self._latest: dict[str, _Disturbance] = {}
 
     def note(self, application: Application, trial: Trial, experiment: int) -> None:
@@ -36,12 +36,12 @@ class LateDamage:
 
     def sightings(self, application: Application) -> Iterator[Sighting]:
         """Restart the services that had recovered and keep failing now, and yield a weakness for each."""
-        traffic = self._executor.traffic
-        if not (failing := traffic.failing() - self._executor.broken):
+        traffic = self._repairer.traffic
+        if not (failing := traffic.failing() - self._repairer.broken):
             return
         traffic.wait_until_steady(failing, CURE_TIMEOUT_S)
         requests = {each.service: each for each in traffic.requests() if each.service in failing and each.is_failing}
-        for service, has_helped in self._executor.restart(application, requests).items():
+        for service, has_helped in self._repairer.restart(application, requests).items():
             if service not in self._latest:
                 continue  # it has failed as a bystander of the latest fault
             subject, experiment, healthy = self._latest[service]

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from evenkeel.base import progress
 from evenkeel.base.profile.acceptance import accepted_by
 from evenkeel.base.result.dependencies import Observations
+from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested, Weakness
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.chaos.checks.verdict import with_checks
@@ -33,6 +34,7 @@ from evenkeel.chaos.prove.execution import Executor
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.late_damage import LAST_WATCH_S, LateDamage
 from evenkeel.chaos.prove.model import Application, Plan, PlannedFault
+from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.replanning import Replanner
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.prove.traffic import Traffic
@@ -92,8 +94,10 @@ class PlanRun:
         self._check_probed_services()
         self._earlier = recording.earlier_results(self.estimates.snapshot, settings)
         self._replanner = Replanner(settings, deadline, self._earlier)
-        self._executor = Executor(settings, Traffic(settings, self.estimates.application))
-        self._late_damage = LateDamage(self._executor)
+        self._traffic = Traffic(settings, self.estimates.application)
+        self._repairer = Repairer(settings, self._traffic, deadline)
+        self._executor = Executor(settings, self._traffic, self._repairer)
+        self._late_damage = LateDamage(self._repairer)
 
     @property
     def application(self) -> Application:
@@ -109,8 +113,8 @@ class PlanRun:
     @property
     def problems(self) -> list[str]:
         """What the run has left broken."""
-        broken = sorted(filter(None, self._executor.broken | self._executor.traffic.given_up))
-        return [*self._executor.problems, *(f"{name} still fails, and needs your attention" for name in broken)]
+        broken = sorted(filter(None, self._repairer.broken | self._traffic.given_up))
+        return [*self._repairer.problems, *(f"{name} still fails, and needs your attention" for name in broken)]
 
     def make_plan(self, *, read_only: bool = False) -> None:
         """Observe the dependencies and make the first plan. Unless `read_only`, this starts the clients too.
@@ -123,15 +127,15 @@ class PlanRun:
         else:
             preparation.require_permission(self.settings)
             with interrupt.graceful_shutdown():
-                self._executor.traffic.start()
-                with self._executor.traffic.with_locust():
+                self._traffic.start()
+                with self._traffic.with_locust():
                     self._observe(self.settings)
-                self._executor.traffic.require_done_work()
+                self._traffic.require_done_work()
         self.plan = self._replanner.plan(self.application, self._pending())
 
     def close(self) -> None:
         """Stop the clients, and remove their pods."""
-        self._executor.traffic.close()
+        self._traffic.close()
 
     def blast_radii(self) -> list[list[str]]:
         """Return what each fault of the plan would take down."""
@@ -139,9 +143,12 @@ class PlanRun:
 
     def run_faults(self, was_interrupted: Callable[[], bool], on_start: FaultCallback, on_result: FaultCallback) -> str:
         """Run the first fault of the plan until it has none. Return why the run ends before that, if it does."""
+        self._repairer.was_interrupted = was_interrupted
+        rollouts = (fault for fault in self.plan.faults if fault.kind is Scenario.ROLLOUT)
+        self._repairer.rolled_out = {target for fault in rollouts for target in fault.targets}
         while self.plan.faults and not was_interrupted():
             on_start(fault := self.plan.faults[0])
-            result = self._run_fault(fault, was_interrupted)
+            result = self._run_fault(fault)
             on_result(fault)
             if was_interrupted():
                 break
@@ -149,7 +156,7 @@ class PlanRun:
                 return reason
             self._suspect_late_damage()
             if problems := self._health_problems():  # they would make each dry run refuse its fault
-                self._executor.broken |= self._executor.traffic.failing()
+                self._repairer.broken |= self._traffic.failing()
                 return f"the cluster is not healthy: {'; '.join(problems)}; repair that, and run this again"
             self._plan_again(fault)
             if not self.plan.faults:
@@ -158,7 +165,7 @@ class PlanRun:
                 if self._suspect_late_damage():
                     self._plan_again(fault)
             if not self.plan.faults:  # no later baseline would notice these
-                self._executor.broken = self._executor.traffic.failing()
+                self._repairer.broken = self._traffic.failing()
         return ""
 
     def _suspect_late_damage(self) -> bool:
@@ -168,7 +175,7 @@ class PlanRun:
         return bool(late)
 
     def _health_problems(self) -> list[str]:
-        services = [each for name, each in self.application.services.items() if name not in self._executor.broken]
+        services = [each for name, each in self.application.services.items() if name not in self._repairer.broken]
         apps = [service.app for service in services if not service.unsupported_reason]
         return health.problems(self.settings, apps, HEALTH_TIMEOUT_S)
 
@@ -224,7 +231,7 @@ class PlanRun:
     def _pending(self) -> Collection[Subject]:
         return self.findings.pending(self.scope.subjects(self.estimates.application))
 
-    def _run_fault(self, fault: PlannedFault, was_interrupted: Callable[[], bool]) -> Result:
+    def _run_fault(self, fault: PlannedFault) -> Result:
         application = self.application
         offered = peak_load.offer(self.estimates, fault, self.settings)
         suspected = [each for subject in fault.subjects for each in self.findings.suspected.get(subject, ())]
@@ -236,7 +243,6 @@ class PlanRun:
             remaining_s=self._replanner.remaining_s,
             long_baseline=any(each.is_faint for each in suspected),
             watch_s=max((each.watch_s for each in suspected), default=0.0),
-            was_interrupted=was_interrupted,
         )
         result = with_checks(result, list(peak_load.checks(offered, result)))
         known = len(self.findings.weaknesses)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 import time
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from math import inf
 
@@ -31,8 +31,7 @@ from evenkeel.kube.rest import Rest
 
 POLL_S = 0.5
 MAX_LAG_S = 5.0  # a probe pod whose log is older is replaced
-NEW_WORK = 6  # calls, so that one broken replica of two hardly goes unnoticed
-NEW_WORK_TIMEOUT_S = 30.0
+SAMPLE_TIMEOUT_S = 30.0
 STALLED = "its work has not been done since an earlier fault"
 DNS = replace(routes.DNS_TARGET, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
 
@@ -176,12 +175,13 @@ class Traffic:
                 problem = f"{work.lost} of its {work.accepted} checks don't hold without any fault; correct its check"
                 raise JourneyError(journey.reference, problem)
 
-    def stalled(self, names: Collection[str]) -> set[str]:
-        """Return those of the named journeys whose work is not done even if it is submitted from now on."""
+    def stalled(self, samples: Mapping[str, int]) -> set[str]:
+        """Wait for so many new calls of each named journey, and return those whose work is not seen to be done."""
         since = time.monotonic()
-        journeys = [each for each in self._journeys if each.name in names]
-        wait_until(lambda: all(len(each.checks(since)) >= NEW_WORK for each in journeys), NEW_WORK_TIMEOUT_S)
-        return {each.name for each in journeys if each.settle(time.monotonic(), since=since).lost}
+        journeys = [each for each in self._journeys if each.name in samples]
+        wait_until(lambda: all(len(each.checks(since)) >= samples[each.name] for each in journeys), SAMPLE_TIMEOUT_S)
+        new = {each.name: each.settle(time.monotonic(), since=since) for each in journeys}
+        return {name for name, work in new.items() if work.lost or work.problem or not work.accepted}
 
     def forget_work(self, before: float) -> None:
         """Never check the work again that was accepted before that time."""

@@ -126,7 +126,8 @@ def test_a_caller_that_does_no_work_until_its_restart_does_not_recover(planned: 
     ],
 )
 def test_a_fallback_that_takes_longer_than_the_request_may_is_slow(failing: Failing, keys: set[Any]) -> None:
-    assert found(SILENT, requests(WEB, failing)) == keys
+    assert found(SILENT, requests(WEB, failing, functional=True)) == keys
+    assert not found(SILENT, requests(WEB, failing))
 
 
 @pytest.mark.parametrize(("lost", "keys"), [(4, {(Kind.WORK_LOST, WEB)}), (0, set())])

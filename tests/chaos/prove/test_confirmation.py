@@ -250,6 +250,7 @@ def with_history(sent: Requests, **fields: Any) -> Requests:
         pytest.param(shows(with_history(requests(WEB), in_flight=[3])), id="a call never ended"),
         pytest.param(shows(requests(WEB), with_history(journey(), problem="it crashed")), id="a journey crashed"),
         pytest.param(shows(requests(WEB), journey(), work={"buy": Settlement(9, 0, "hung")}), id="its checks hung"),
+        pytest.param(shows(requests(WEB), journey(), resumed={"buy": WEB}), id="its work needed a restart"),
         pytest.param(shows(requests(WEB), journey(Failing(1))), id="only a journey never recovered"),
         pytest.param(shows(requests(WEB), unsteady={WEB}), id="a client failed before"),
         pytest.param(lambda _: None, id="the fault ended early"),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection
 from dataclasses import replace
+from typing import Any
 from unittest.mock import MagicMock
 
 import pytest
@@ -17,6 +18,7 @@ from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove import execution, health
 from evenkeel.chaos.prove.execution import Executor
 from evenkeel.chaos.prove.late_damage import LateDamage
+from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import Requests
 from tests.chaos.prove.applications import application, service
@@ -33,7 +35,7 @@ def restarted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     """The names of the workloads that were restarted. Faults and waits take no time."""
     names: list[str] = []
     times = FaultTimes(injected=0, injection_finished=1, rollback_started=20, healthy=25)
-    monkeypatch.setattr(health, "restart", lambda _, app: names.append(app.name))
+    monkeypatch.setattr(health, "restart", lambda _, app, __: names.append(app.name))
     monkeypatch.setattr(Executor, "_inject", lambda *_: (experiment(), times, []))
     monkeypatch.setattr(Executor, "_baseline", lambda self, *_, **__: {each.name for each in self.traffic.requests()})
     monkeypatch.setattr(execution, "time", MagicMock(monotonic=lambda: END))
@@ -43,16 +45,35 @@ def restarted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, MagicMock]:
     traffic = MagicMock(requests=lambda: sent, failing=lambda: set(failing), pods=list, noise={})
+    traffic.settle.return_value = {}
     traffic.stalled.return_value = set()
     traffic.context.cluster.cpu_usage.return_value = None
-    return Executor(Settings(profile="kind"), traffic), traffic
+    settings = Settings(profile="kind")
+    return Executor(settings, traffic, Repairer(settings, traffic, rolled_out=SHOP.services)), traffic
 
 
 def test_what_the_fault_has_broken_is_restarted_before_what_it_calls(restarted: list[str]) -> None:
     running, _ = executor(requests(WEB, Failing(1)), requests(API, Failing(1)), failing=[WEB, API])
     _, recorded = running.run(SHOP, KILL, running.settings)
     assert recorded is not None
-    assert (restarted, recorded.restarted, running.broken) == (["web", "db"], {WEB: False}, {WEB})
+    assert (restarted, recorded.restarted, running.repairer.broken) == (["web", "db"], {WEB: False}, {WEB})
+
+
+@pytest.mark.parametrize("limit", [{"rolled_out": [WEB]}, {"deadline": 0}], ids=["not in the plan", "no time"])
+def test_a_healthy_dependency_is_restarted_only_within_the_plan(restarted: list[str], limit: dict[str, Any]) -> None:
+    running, _ = executor(requests(WEB, Failing(1)), failing=[WEB])
+    running.repairer = replace(running.repairer, **limit)
+    running.run(SHOP, KILL, running.settings)
+    assert restarted == ["web"]
+
+
+@pytest.mark.usefixtures("restarted")
+def test_work_that_the_restart_of_a_dependency_may_have_lost_blames_nobody() -> None:
+    running, traffic = executor(requests(WEB, Failing(1)), failing=[WEB])
+    traffic.settle.return_value = {"buy": Settlement(19, 4, "")}
+    _, recorded = running.run(SHOP, KILL, running.settings)
+    assert recorded is not None
+    assert (recorded.work["buy"].lost, bool(recorded.work["buy"].problem)) == (0, True)
 
 
 def test_a_service_that_the_restart_of_its_dependency_cures_can_be_tested_again(restarted: list[str]) -> None:
@@ -60,7 +81,7 @@ def test_a_service_that_the_restart_of_its_dependency_cures_can_be_tested_again(
     traffic.failing = lambda: set() if "db" in restarted else {WEB}
     _, recorded = running.run(SHOP, KILL, running.settings)
     assert recorded is not None
-    assert (recorded.cured_by, running.broken) == ({WEB: DB}, set())
+    assert (recorded.cured_by, running.repairer.broken) == ({WEB: DB}, set())
 
 
 @pytest.mark.parametrize(
@@ -112,13 +133,14 @@ def test_a_journey_whose_check_fails_without_any_fault_is_refused() -> None:
 
 def test_nothing_is_restarted_or_judged_after_an_interrupt(restarted: list[str]) -> None:
     running, _ = executor(requests(WEB, Failing(1)), failing=[WEB])
-    assert (running.run(SHOP, KILL, running.settings, was_interrupted=lambda: True)[1], restarted) == (None, [])
+    running.repairer.was_interrupted = lambda: True
+    assert (running.run(SHOP, KILL, running.settings)[1], restarted) == (None, [])
 
 
 @pytest.mark.usefixtures("restarted")
 def test_damage_that_shows_during_the_next_fault_is_traced_to_the_earlier_one() -> None:
     running, _ = executor(requests(API, Failing(10)), failing=[API])
-    late, earlier = LateDamage(running), fault(Scenario.ROLLOUT, API)
+    late, earlier = LateDamage(running.repairer), fault(Scenario.ROLLOUT, API)
     late.note(SHOP, trial(earlier, healthy=-20), 0)
     running.run(SHOP, KILL, running.settings)
     [sighting] = late.sightings(SHOP)

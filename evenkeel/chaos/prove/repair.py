@@ -1,0 +1,140 @@
+"""Restarts what a fault has left broken, so that the fault can be repeated and no later one is blamed."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Collection
+from dataclasses import dataclass, field, replace
+from functools import partial
+from math import ceil, inf
+
+from evenkeel.base import progress
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Stage
+from evenkeel.base.timing.waiting import run_concurrently
+from evenkeel.chaos.clients.functions.journeys import Settlement
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.prove import durations, health
+from evenkeel.chaos.prove.durations import WARM_UP_S
+from evenkeel.chaos.prove.model import Application, PlannedFault
+from evenkeel.chaos.prove.traffic import Traffic
+from evenkeel.chaos.prove.trial import Trial
+from evenkeel.kube.clusters.cluster import ClusterError
+
+CURE_TIMEOUT_S = 20.0
+EXPECTED_LOSSES = 5  # in the sample of new work, if the loss goes on at its rate; none is then under 1% likely
+LOST_BY_RESTART = "a dependency had to be restarted, which may itself have lost the work"
+
+
+@dataclass
+class Repairer:
+    """Knows what is broken, and tries to cure it. Pods are deleted gracefully, and one at a time for each workload."""
+
+    settings: Settings
+    traffic: Traffic
+    deadline: float = inf  # on the monotonic clock; after it, no cure is searched for
+    was_interrupted: Callable[[], bool] = lambda: False
+    rolled_out: Collection[str] = ()  # the plan replaces their pods anyway, so they may be restarted while healthy
+    broken: set[str] = field(default_factory=set)  # the services that nothing could cure, so that nobody waits for them
+    problems: list[str] = field(default_factory=list)
+    undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
+
+    def after(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
+        """Repair what a fault has broken, and return its trial with what has helped, and with the journeys' work."""
+        traffic, affected = self.traffic, application.affected(trial.fault)
+        suspects = _curable(application, trial.fault) & {*trial.failing} & traffic.failing()
+        trial = replace(
+            trial, restarted=self.restart(application, suspects, durations.broken_callers(application, trial.fault))
+        )
+        earlier = self.undisturbed_since
+        stuck = set() if is_overloaded else affected & {*trial.failing} & traffic.failing()
+        cured_by = self._restart_dependencies(application, stuck, trial.restarted)
+        self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # any other is late damage
+        has_restarted = self.undisturbed_since > earlier
+        work, resumed = self._settle(application, trial)
+        if has_restarted:
+            work |= {name: each._replace(lost=0, problem=LOST_BY_RESTART) for name, each in work.items() if each.lost}
+        return replace(trial, cured_by=cured_by, work=work, resumed=resumed)
+
+    def restart(
+        self, application: Application, failing: Collection[str], known: Collection[str] = ()
+    ) -> dict[str, bool]:
+        """Restart the failing services, those that they call first.
+
+        Return whether it has helped, for each one that needed it. The `known` ones are restarted in any case.
+        """
+        traffic = self.traffic
+        helped: dict[str, bool] = {}
+        left, tried = {*failing, *known}, set[str]()
+        while roots := [each for each in sorted(left - tried) if application.is_root(each, left)]:
+            tried.update(roots)
+            progress.report(f"restarting what does not recover by itself: {', '.join(roots)}")
+            restarted = run_concurrently(partial(self._restart, application), roots)
+            done = [name for name in roots if restarted[name]]
+            now = time.monotonic()
+            traffic.wait_until_steady(done, WARM_UP_S, since=now)
+            traffic.wait_until_steady(left, CURE_TIMEOUT_S if traffic.failing().isdisjoint(done) else 0, since=now)
+            left &= traffic.failing()
+            helped |= {name: name not in left for name in done}
+        self.broken |= left
+        return helped
+
+    def _restart_dependencies(
+        self, application: Application, stuck: set[str], restarted: Collection[str]
+    ) -> dict[str, str]:
+        """Restart the stuck services and what they call, one after another. Return whose restart has cured which."""
+        cured_by: dict[str, str] = {}
+        roots = [name for name in stuck if application.is_root(name, stuck)]
+        allowed = set(self.rolled_out).difference(restarted)
+        for name in (each for each in application.nearest_first(roots) if each in allowed):
+            if not (left := stuck - cured_by.keys()) or not self._try_restart(application, name):
+                break
+            self.traffic.wait_until_steady(left, CURE_TIMEOUT_S, since=time.monotonic())
+            cured_by |= dict.fromkeys(left - self.traffic.failing(), name)
+        return cured_by
+
+    def _settle(self, application: Application, trial: Trial) -> tuple[dict[str, Settlement], dict[str, str]]:
+        """Check the journeys' work. If new work is not done either, restart one caller after another until it is."""
+        traffic = self.traffic
+        work = traffic.settle(trial.healthy)
+        losing = {name: each for name, each in work.items() if each.lost and not each.problem}
+        samples = {name: ceil(EXPECTED_LOSSES * each.accepted / each.lost) for name, each in losing.items()}
+        stalled = traffic.stalled(samples)
+        resumed: dict[str, str] = {}
+        callers = sorted(_curable(application, trial.fault).intersection(self.rolled_out).difference(trial.restarted))
+        for name in sorted(callers, key=lambda name: bool(application.services[name].app.service)):  # workers first
+            if not stalled or not self._try_restart(application, name):
+                break
+            resumed |= dict.fromkeys(stalled - traffic.stalled({each: samples[each] for each in stalled}), name)
+            stalled -= resumed.keys()
+        if resumed:  # what had only been waiting is done by now
+            again = traffic.settle(trial.healthy)
+            work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
+        traffic.given_up |= stalled
+        self.undisturbed_since = max(self.undisturbed_since, time.monotonic() if losing else trial.healthy)
+        return work, resumed
+
+    def _try_restart(self, application: Application, name: str) -> bool:
+        """Restart a service that may be healthy, and the callers that don't survive that. False ends the search."""
+        if time.monotonic() > self.deadline:
+            return False
+        progress.report(f"restarting {name}, to see whether that helps")
+        callers = [call.caller for call in application.calls if call.breaks_caller and call.dependency == name]
+        return all(self._restart(application, each) for each in (name, *callers))
+
+    def _restart(self, application: Application, name: str) -> bool:
+        try:
+            health.restart(self.settings, application.services[name].app, self.was_interrupted)
+        except ClusterError as error:
+            self.problems.append(str(error))
+            return False
+        finally:
+            self.undisturbed_since = time.monotonic()
+        return not self.was_interrupted()
+
+
+def _curable(application: Application, fault: PlannedFault) -> set[str]:
+    """Return the services that a restart may cure: the clients that the fault has disturbed, but not replaced."""
+    replaced = fault.targets if fault.kind in (Scenario.POD, Scenario.ROLLOUT, Stage.GONE) else ()
+    clients = {call.caller for call in application.calls if not application.services[call.caller].unsupported_reason}
+    return (application.affected(fault) & clients).difference(replaced)
