@@ -99,6 +99,8 @@ class Repairer:
         work = traffic.settle(trial.healthy)
         losing = {name: each for name, each in work.items() if each.lost and not each.problem}
         samples = {name: ceil(EXPECTED_LOSSES * each.accepted / each.lost) for name, each in losing.items()}
+        # The sample's work stays, so that the next fault has something stored that it can lose.
+        self.undisturbed_since = max(self.undisturbed_since, time.monotonic() if losing else trial.healthy)
         stalled = traffic.stalled(samples)
         resumed: dict[str, str] = {}
         callers = sorted(_curable(application, trial.fault).intersection(self.rolled_out).difference(trial.restarted))
@@ -111,7 +113,6 @@ class Repairer:
             again = traffic.settle(trial.healthy)
             work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
         traffic.given_up |= stalled
-        self.undisturbed_since = max(self.undisturbed_since, time.monotonic() if losing else trial.healthy)
         return work, resumed
 
     def _try_restart(self, application: Application, name: str) -> bool:
