@@ -69,6 +69,7 @@ nav:
       - explanation/simulation.md
       - explanation/safety.md
       - explanation/measurements.md
+      - explanation/public-applications.md
       - explanation/architecture.md
       - explanation/walkthroughs.md
       - explanation/decisions.md
