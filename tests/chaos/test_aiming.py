@@ -106,6 +106,20 @@ def test_a_fault_that_selects_another_victim_is_not_injected(
     assert disruptions(api) == []
 
 
+@pytest.mark.parametrize(
+    ("holder", "named", "hit"),
+    [("web-2_5f1c", "", "web-2"), ("web-2", "", "web-2"), ("web-20_5f1c", "", "web-0"), ("web-2", "web-1", "web-1")],
+)
+def test_the_holder_of_a_lease_is_killed_unless_a_pod_is_named(
+    api: FakeApi, settings: Settings, holder: str, named: str, hit: str
+) -> None:
+    lease = {"metadata": {"name": "web", "namespace": "reference"}, "spec": {"holderIdentity": holder}}
+    api.objects["/apis/coordination.k8s.io/v1/namespaces/reference/leases/web"] = lease
+    on = NamedPod("reference", named) if named else NamedWorkloads(settings.applications)
+    run = open_run(settings, "pod-kill", on)
+    assert selection.select(run.context, run.fault).name == hit
+
+
 def test_the_named_pod_is_killed(api: FakeApi, chaos: Chaos) -> None:
     with chaos.fault("pod-kill", on="pod/reference/web-2") as kill:
         kill.wait_for_recovery(within_s=30)

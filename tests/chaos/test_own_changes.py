@@ -29,7 +29,7 @@ from evenkeel.chaos.faults.changes import edit, revision_history, rollout
 from evenkeel.chaos.faults.changes.observed import ObservedChange
 from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.fault import Timing
-from evenkeel.chaos.faults.pods import controller_revisions
+from evenkeel.chaos.faults.pods import rollback_progress
 from evenkeel.chaos.history import follower
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.monitor import Condition
@@ -317,7 +317,7 @@ def with_a_patched_pod(shop: Shop, kind: str, **spec: Any) -> tuple[str, str]:
 def test_a_patched_revision_is_deleted_only_after_its_pods(
     shop: Shop, monkeypatch: pytest.MonkeyPatch, kind: str
 ) -> None:
-    monkeypatch.setattr(controller_revisions, "POD_TIMEOUT_S", 0.2)
+    monkeypatch.setattr(rollback_progress, "POD_TIMEOUT_S", 0.2)
     path, pod = with_a_patched_pod(shop, kind)
     with pytest.raises(RollbackError):
         revision_history.remove(shop.rest, path, (), lambda _: True)
@@ -331,7 +331,7 @@ def test_a_patched_revision_is_deleted_only_after_its_pods(
 def test_the_rollback_does_not_wait_for_a_pod_that_nothing_replaces(
     shop: Shop, monkeypatch: pytest.MonkeyPatch, strategy: Any
 ) -> None:
-    monkeypatch.setattr(controller_revisions, "POD_TIMEOUT_S", 0.2)
+    monkeypatch.setattr(rollback_progress, "POD_TIMEOUT_S", 0.2)
     path, pod = with_a_patched_pod(shop, "StatefulSet", updateStrategy=strategy)
     revision_history.remove(shop.rest, path, (), lambda _: True)
     assert (revision_history.revisions(shop.rest, shop.read(path)), pod in shop.pods()) == ({}, True)

@@ -15,7 +15,7 @@ from evenkeel.chaos.experiment.conclusion.observations import fault_checks
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observers import has_recovered
-from evenkeel.chaos.faults.pods import controller_revisions, revisions
+from evenkeel.chaos.faults.pods import revisions, rollback_progress
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION, RolloutState
 from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.faults.victim import Victim
@@ -260,13 +260,13 @@ def test_a_deployment_that_is_gone_or_was_updated_since_is_no_error(
 
 
 def test_rollback_names_a_deployment_that_replaces_no_pod(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(controller_revisions, "POD_TIMEOUT_S", 0.0)
+    monkeypatch.setattr(rollback_progress, "POD_TIMEOUT_S", 0.0)
     with pytest.raises(RollbackError, match="reference/web"):
         roll_back(FakeRest([1]), monkeypatch)
 
 
 def test_rollback_waits_for_as_long_as_pods_are_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(controller_revisions, "POD_TIMEOUT_S", 2 * revisions.POLL_S)
+    monkeypatch.setattr(rollback_progress, "POD_TIMEOUT_S", 2 * revisions.POLL_S)
     api = FakeRest([4, 3, 2, 1, 0])
     roll_back(api, monkeypatch)
     assert api.deleted

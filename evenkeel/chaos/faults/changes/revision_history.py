@@ -9,6 +9,7 @@ from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT, Application
 from evenkeel.chaos.faults.pods import controller_revisions
 from evenkeel.chaos.faults.pods.revisions import kept_pods
+from evenkeel.chaos.faults.pods.rollback_progress import Replacement
 from evenkeel.kube.merging import value_at
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, resource_path
@@ -41,7 +42,7 @@ def remove(rest: Rest, path: str, earlier: Collection[str], is_patched: Callable
         RollbackError: The controller has not replaced those pods in time.
         RestError: A request failed.
     """
-    replacement = controller_revisions.Replacement()
+    replacement = Replacement()
     for _ in replacement.attempts(POLL_S):
         workload = rest.get(path, Manifest)
         if (value_at(workload, ("status", "observedGeneration")) or 0) < workload["metadata"]["generation"]:

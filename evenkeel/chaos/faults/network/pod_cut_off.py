@@ -48,7 +48,7 @@ class PodCutOff(Fault):
     persistence = Persistence(is_cut_off)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        pod = app_pods.ready_pods(context)[0]
+        pod = app_pods.leaders_first(context)[0]
         victim = Victim.from_pods(pod, addresses=(pod.status.pod_ip, pod.status.host_ip), target=target)
         if pod.spec.host_network:
             raise NoVictimError(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import Any
 
 from evenkeel.chaos.context.aim import NamedPod
@@ -10,10 +11,12 @@ from evenkeel.chaos.context.application import behind_service
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.preflight import Refusal, budget_violations, read_budgets
+from evenkeel.kube.objects.cluster import Lease
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
-from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches, matches_map
+from evenkeel.kube.snapshot.views.leases import holder_hostname
 from evenkeel.model.simulation.registry import CUSTOM_WORKLOADS
 
 
@@ -38,6 +41,18 @@ def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lamb
     if not pods:
         raise NoVictimError(f"{context.app} has no Ready pod; deploy it or wait for it")
     return pods
+
+
+def leaders_first(context: ExperimentContext) -> list[Pod]:
+    """Return `ready_pods`, beginning with those that hold a Lease, because the loss of a standby shows nothing.
+
+    Without access to the Leases of their namespace, the order is by name. Raises `ClusterError`.
+    """
+    leases: list[Lease] = []
+    with suppress(RestError):
+        leases = context.rest.items(resource_path("coordination.k8s.io/v1/leases", context.app_namespace), Lease)
+    holders = {holder_hostname(lease.spec.holder_identity or "") for lease in leases}
+    return ready_pods(context, sort_key=lambda pod: (pod.name not in holders, pod.name))
 
 
 def require_allowed_disruption(context: ExperimentContext, victim: Victim) -> list[Refusal]:

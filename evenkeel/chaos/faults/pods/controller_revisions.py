@@ -2,20 +2,16 @@
 
 from __future__ import annotations
 
-import math
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
-from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import STATEFUL_SET, Application, exists, workload
-from evenkeel.chaos.safety.rollback import RollbackError
+from evenkeel.chaos.faults.pods.rollback_progress import Replacement
 from evenkeel.kube.objects.base import Model, Object, default_instance
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import LongRunningSpec
 from evenkeel.kube.rest import Rest, resource_path
 
 TAG_ANNOTATION = "evenkeel.dev/revision"
-POD_TIMEOUT_S = 300.0  # for the replacement of each pod
 _COLLECTION = "apps/v1/controllerrevisions"
 
 
@@ -45,37 +41,11 @@ def replace_pods(rest: Rest, app: Application, tag: str) -> None:
     await_replacement(rest, app, lambda pod: pod.annotations.get(TAG_ANNOTATION) == tag)
 
 
-class Replacement:
-    """Waits for a controller for as long as it keeps replacing the pods of a test revision."""
-
-    def __init__(self) -> None:
-        self._fewest = math.inf
-        self._progressed = time.monotonic()
-
-    def attempts(self, every_s: float) -> Iterator[int]:
-        """Yield attempt numbers until no pod has been replaced for `POD_TIMEOUT_S`."""
-        for number in attempts(math.inf, every_s):
-            yield number
-            if time.monotonic() - self._progressed > POD_TIMEOUT_S:
-                return
-
-    def note(self, remaining: int) -> None:
-        """Note how many pods of the test revision there are now."""
-        if remaining < self._fewest:
-            self._fewest, self._progressed = remaining, time.monotonic()
-
-    def stalled(self, name: str) -> RollbackError:
-        """Return the error for a workload whose attempts have ended."""
-        return RollbackError(
-            f"{name} has replaced no pod of the test revision in {POD_TIMEOUT_S:.0f} s: see its events"
-        )
-
-
 def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod], bool]) -> None:
     """Wait until no pod has a reverted template. A StatefulSet waits for an unready one, so that is deleted.
 
     Raises:
-        RollbackError: No pod was replaced for `POD_TIMEOUT_S`.
+        RollbackError: No pod was replaced for `rollback_progress.POD_TIMEOUT_S`.
 
     Source: Kubernetes documentation, "StatefulSets", section "Forced rollback".
     """

@@ -60,7 +60,7 @@ class PodKill(Fault):
     observers = (Poll(other_pods_poller), Steps(replacement_steps))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        ready, *others = [app_pods.ready_pods(each) for each in targeted(context)]
+        ready, *others = [app_pods.leaders_first(each) for each in targeted(context)]
         manner = "without grace" if target == KILL_TARGET else "gracefully"
         share = "each workload" if others else f"{len(ready)} Ready"
         chosen = [pods[0] for pods in (ready, *others)]

@@ -16,6 +16,7 @@ from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOY
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, targeted
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.pods import controller_revisions
+from evenkeel.chaos.faults.pods.rollback_progress import Replacement
 from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.rollback import rollback_action
@@ -239,7 +240,7 @@ def restore_deployment(
     if kind in CONTROLLER_REVISION_KINDS:
         controller_revisions.remove(rest, app, tag)
         return
-    replacement = controller_revisions.Replacement()
+    replacement = Replacement()
     for _ in replacement.attempts(POLL_S):
         remaining = tagged_replica_sets(rest, namespace, tag)
         if not remaining:

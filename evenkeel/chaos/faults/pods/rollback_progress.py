@@ -1,0 +1,38 @@
+"""Bounds the wait for the rollback of a test revision by its progress, since pods may start slowly."""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Iterator
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.safety.rollback import RollbackError
+
+POD_TIMEOUT_S = 300.0  # for the replacement of each pod
+
+
+class Replacement:
+    """Waits for a controller for as long as it keeps replacing the pods of a test revision."""
+
+    def __init__(self) -> None:
+        self._fewest = math.inf
+        self._progressed = time.monotonic()
+
+    def attempts(self, every_s: float) -> Iterator[int]:
+        """Yield every `every_s` seconds, and stop once `note` has seen no progress for `POD_TIMEOUT_S`."""
+        for number in attempts(math.inf, every_s):
+            yield number
+            if time.monotonic() - self._progressed > POD_TIMEOUT_S:
+                return
+
+    def note(self, remaining: int) -> None:
+        """Note how many pods of the test revision there are now."""
+        if remaining < self._fewest:
+            self._fewest, self._progressed = remaining, time.monotonic()
+
+    def stalled(self, name: str) -> RollbackError:
+        """Return the error for a workload whose attempts have ended."""
+        return RollbackError(
+            f"{name} has replaced no pod of the test revision in {POD_TIMEOUT_S:.0f} s: see its events"
+        )
