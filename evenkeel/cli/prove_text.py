@@ -6,6 +6,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from textwrap import shorten
 
+from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.measurement import LOAD_CHECK, Agreement, Measurement
 from evenkeel.base.result.model import Run
 from evenkeel.base.result.plan import PlanResult, Untested, WeaknessKind
@@ -30,6 +31,7 @@ REPAIR_NOTE = (
     "A fault that shows a weakness is repeated. What stays broken is restarted, and then, if needed, the related "
     "services that the plan rolls out."
 )
+CRASH_NOTE = "A pod kill sends SIGTERM, and finds a leader only by its Lease. Test a crash with container-kill."
 NOTE_WIDTH = 145  # two lines
 MAX_LINES = 6  # of each list below the weaknesses; the report has all
 
@@ -133,6 +135,8 @@ def notes(findings: Findings, gaps: Sequence[str]) -> list[str]:
     if findings.only_reached:
         names = join_truncated(sorted(findings.only_reached))
         lines.append(f"Only shown to be reachable, not to work: {names}. Add a request under `probes` in the policy.")
+    if any(subject.scenario is Scenario.POD for subject in findings.tested):
+        lines.append(CRASH_NOTE)
     wrong = {each.subject: each for each in findings.cells if each.measurement and each.measurement.refuted}
     if wrong:
         cells = [f"{subject} ({each.comparison})" for subject, each in wrong.items()]

@@ -33,7 +33,7 @@ _WEAKNESSES = {
     ),
     WeaknessKind.STATE_LOST: (
         "State lost with a pod: what clients need is gone when a pod of {service} is replaced.",
-        "Keep that state outside the pod: in a volume, a shared store or a signed cookie.",
+        "Keep that state in a volume, a shared store or a signed cookie, and don't remove it at shutdown.",
     ),
     WeaknessKind.WORK_LOST: (
         "Work lost: jobs or writes that were accepted are lost when {service} is disrupted.",
@@ -49,7 +49,7 @@ _WEAKNESSES = {
     ),
     WeaknessKind.SLOW_FALLBACK: (
         "Slow fallback: {service} can serve without {dependency}, but responds too late.",
-        "Limit the total time of that call, with all of its retries, to a part of the request's timeout.",
+        "Give up that call, with all of its retries, well before the client's own timeout.",
     ),
     WeaknessKind.COUPLED_READINESS: (
         "Readiness tied to a dependency: {service} turns unready without {dependency}, although it can serve.",

@@ -67,6 +67,7 @@ class Measurement:
     estimate: Cell  # the estimate for that target
     over_limit: bool  # whether the impact exceeds the cell's limit by more than its error bar
     representative: bool  # False if the scenario may do more harm to this target than the experiment has shown
+    has_other_cause: bool = False  # the fault spared the dependency to which the estimate is due
 
     @property
     def refuted(self) -> bool:
@@ -132,7 +133,7 @@ def _shows_more_harm(measurement: Measurement, cell: Cell) -> bool:
 def _replaced(row: Row, estimate: Cell, measurement: Measurement) -> Cell:
     impact = measurement.impact
     is_ok = impact.effect is Effect.OK
-    explained = not is_ok and measurement.estimate.effect is not Effect.OK
+    explained = not is_ok and measurement.estimate.effect is not Effect.OK and not measurement.has_other_cause
     causes = estimate.causes if explained else []
     if not causes and not is_ok:
         subject = row.workloads[0] if row.workloads else row.name
@@ -262,6 +263,7 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
         estimate=estimate,
         over_limit=_is_over_limit(worst, targets, cell.allowed_s),
         representative=not gap and not doubt and not unhurt_bystander,
+        has_other_cause=bool(cell.chain and experiment.hit) and _missed_cause(row, cell, experiment),
     )
 
 

@@ -101,12 +101,15 @@ class _View:
                 evidence = f"{work.lost} of {work.accepted} accepted calls of {requests.name} never passed their check"
                 yield self._sighting(Kind.WORK_LOST, (service, ""), evidence, requests, is_faint=False)
 
+    def _stalled(self, service: str, dependency: str) -> Iterator[Sighting]:
+        for journey in (each for each in self.trial.requests if self.trial.resumed.get(each.name) == service):
+            evidence = f"even new work of {journey.name} was not done after the fault was over; a restart cured it"
+            yield self._sighting(Kind.NO_RECOVERY, (service, dependency), evidence, journey, is_stalled=True)
+
     def _lasting(self, service: str, dependency: str, hit: str) -> Iterator[Sighting]:
         """Yield why `service` still failed at the end. One that came back with a service that it calls is left out."""
         trial = self.trial
-        for journey in (each for each in trial.requests if dependency and trial.resumed.get(each.name) == service):
-            evidence = f"even new work of {journey.name} was not done after the fault was over; a restart cured it"
-            yield self._sighting(Kind.NO_RECOVERY, (service, dependency), evidence, journey, is_stalled=True)
+        yield from self._stalled(service, dependency) if dependency else ()
         is_root = service in trial.restarted or self.application.is_root(service, trial.failing)
         if service not in trial.failing or not is_root:
             return
@@ -215,7 +218,7 @@ class _Workload(_View):
 
     def _latest_start(self, call: Call) -> float:
         """Return when the latest of the new pods that were Ready throughout a call had become so."""
-        new = (pod for pod in self.trial.pods_of(self.name) if pod.created > self.trial.injected and pod.ready)
+        new = (pod for pod in self.trial.new_pods(self.name) if pod.ready)
         serving = (pod for pod in new if pod.ready[0] <= call.start and call.end < min([pod.deleted, *pod.unready]))
         return max((pod.ready[0] for pod in serving), default=-inf)
 
@@ -325,7 +328,7 @@ class _Caller(_View):
 
     def _of_start(self) -> Iterator[Sighting]:
         trial = self.trial
-        new = [pod for pod in trial.pods_of(self.call.caller) if trial.injected < pod.created < trial.lifted]
+        new = [pod for pod in trial.new_pods(self.call.caller) if pod.created < trial.lifted]
         if not (self.call.serves and new and new[0].ready and new[0].ready[0] > trial.lifted):
             return
         pod = new[0]
@@ -340,8 +343,7 @@ class _Caller(_View):
 
 def has_started(trial: Trial, service: str) -> bool:
     """Return whether a new pod of the service became Ready while the fault was in place."""
-    new = (pod for pod in trial.pods_of(service) if pod.created > trial.injected)
-    return any(pod.ready and pod.ready[0] <= trial.lifted for pod in new)
+    return any(pod.ready and pod.ready[0] <= trial.lifted for pod in trial.new_pods(service))
 
 
 def served(trial: Trial, service: str, until: float = inf) -> Requests | None:

@@ -45,7 +45,7 @@ def omission(
         f"{each.name} was not measured throughout the fault" for each in gaps if each.is_users or not cuts_power
     ]
     reasons += [
-        f"the checks of {name} could not run: {each.problem}" for name, each in trial.work.items() if each.problem
+        f"the work of {name} can't be judged: {each.problem}" for name, each in trial.work.items() if each.problem
     ]
     reasons += [
         f"{each.name} still failed at the end, and no service did"
@@ -67,7 +67,7 @@ def omission(
 
 
 def may_have_been_idle(application: Application, trial: Trial, subject: Subject) -> bool:
-    """Return whether the caller may have had no work, and so made no call, because the fault also hit its supplier."""
+    """Return whether a call may be unused only because the same fault kept requests or jobs from its caller."""
     is_unused = len(trial.fault.targets) > 1 and trial.fault.target_of(subject) in trial.unused
     is_fed = not application.services[subject.service].app.service or len(application.callers_of(subject.service)) > 1
     return is_unused and is_fed and not any(each.is_real for each in trial.of([subject.service]))
@@ -80,8 +80,7 @@ def is_only_reached(application: Application, trial: Trial, subject: Subject) ->
 
 
 def _stayed_reachable(application: Application, trial: Trial, subject: Subject) -> bool:
-    new = (pod.created for pod in trial.pods_of(subject.service) if pod.created > trial.injected)
-    created = min(new, default=inf)
+    created = min((pod.created for pod in trial.new_pods(subject.service)), default=inf)
     probes = (each for each in trial.requests if each.connects_to(application.call(subject).service))
     return any(call.ok and call.end < trial.lifted for each in probes for call in each.started_between(created, inf))
 

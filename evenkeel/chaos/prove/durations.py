@@ -10,6 +10,7 @@ from math import inf
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.prove.model import Application, PlannedFault, Service
+from evenkeel.chaos.prove.trial import STEADY_S
 
 OVERHEAD_S = 5.0
 """The assumed time for the preflight, the health checks and the evaluation."""
@@ -60,9 +61,9 @@ def start_timeout_s(service: Service) -> float:
 
 
 def withdrawal_s(application: Application, services: Collection[str]) -> float:
-    """Return how long clients may still reach these Services (NAMESPACE/NAME) after their endpoints are removed."""
+    """Return the time from removing the endpoints of these Services (NAMESPACE/NAME) until calls steadily fail."""
     is_headless = any(not each.headless.isdisjoint(services) for each in application.services.values())
-    return DNS_CACHE_S if is_headless else PROPAGATION_S
+    return (DNS_CACHE_S if is_headless else PROPAGATION_S) + STEADY_S
 
 
 def broken_callers(application: Application, fault: PlannedFault) -> set[str]:

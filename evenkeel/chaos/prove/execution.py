@@ -47,7 +47,6 @@ UNFINISHED = "the rollout did not finish in time; see why its new pods are not R
 class Executor:
     """Runs faults under `traffic`. Errors of a fault are in its result's verdict and reason."""
 
-    settings: Settings
     traffic: Traffic
     repairer: Repairer
 
@@ -114,9 +113,7 @@ class Executor:
         traffic = self.traffic
         traffic.wait_until_steady({"", *application.services} - self.repairer.broken, BASELINE_TIMEOUT_S)
         requests = traffic.requests()
-        self.repairer.broken = {each.service for each in requests if each.is_failing} | (
-            self.repairer.broken & traffic.unready()
-        )
+        self.repairer.note_baseline(requests)
         names = {each.name for each in requests if each.is_steady}
         if long:
             progress.report(f"measuring the undisturbed application for {LONG_BASELINE_S:.0f} s")
@@ -164,7 +161,7 @@ class Executor:
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:
         """Wait until no proxy or resolver can lead a starting pod to these Services."""
-        for _ in attempts(durations.withdrawal_s(application, services) + STEADY_S, POLL_S):
+        for _ in attempts(durations.withdrawal_s(application, services), POLL_S):
             block.run.monitor.check()
             if all(map(self.traffic.is_unreachable, services)):
                 return

@@ -39,7 +39,7 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
     footprints = [Footprint(uids=[pod.metadata.uid], namespace=pod.namespace) for pod in pods]
     radius = consent.BlastRadius(read_affected(context.rest, footprints, confined=confined))
     if consent.refusals(radius, settings, settings.load_profile(), disposable=context.cluster.disposable):
-        raise ClusterError(f"{app} stays broken, and deleting its only Ready pod needs --accept-outage; restart it")
+        raise ClusterError(f"{app} was not restarted, since that takes its only Ready pod; pass --accept-outage")
     for pod in sorted(pods, key=lambda pod: pod.ready):  # those that serve nothing first
         if was_interrupted():  # a signal does not reach this thread
             return

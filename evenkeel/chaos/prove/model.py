@@ -146,7 +146,7 @@ class Application:
         return reached
 
     def nearest_first(self, services: Collection[str]) -> list[str]:
-        """Return these services and the testable ones that they call, each before its dependencies."""
+        """Return the testable ones among these services and their dependencies. A caller precedes what it calls."""
         needed = {each for service in services for each in self.needs(service, with_soft=True)}
         own = (name for name, service in self.services.items() if name in needed and not service.unsupported_reason)
         return sorted(own, key=lambda name: (-len(self.needs(name, with_soft=True)), name))

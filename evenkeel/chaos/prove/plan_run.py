@@ -96,7 +96,7 @@ class PlanRun:
         self._replanner = Replanner(settings, deadline, self._earlier)
         self._traffic = Traffic(settings, self.estimates.application)
         self._repairer = Repairer(settings, self._traffic, deadline)
-        self._executor = Executor(settings, self._traffic, self._repairer)
+        self._executor = Executor(self._traffic, self._repairer)
         self._late_damage = LateDamage(self._repairer)
 
     @property
@@ -113,7 +113,7 @@ class PlanRun:
     @property
     def problems(self) -> list[str]:
         """What the run has left broken."""
-        broken = sorted(filter(None, self._repairer.broken | self._traffic.given_up))
+        broken = sorted(filter(None, self._repairer.broken | self._repairer.stalled))
         return [*self._repairer.problems, *(f"{name} still fails, and needs your attention" for name in broken)]
 
     def make_plan(self, *, read_only: bool = False) -> None:
@@ -156,7 +156,7 @@ class PlanRun:
                 return reason
             self._suspect_late_damage()
             if problems := self._health_problems():  # they would make each dry run refuse its fault
-                self._repairer.broken |= self._traffic.failing()
+                self._repairer.note_end()
                 return f"the cluster is not healthy: {'; '.join(problems)}; repair that, and run this again"
             self._plan_again(fault)
             if not self.plan.faults:
@@ -164,8 +164,8 @@ class PlanRun:
                 time.sleep(max(0.0, min(LAST_WATCH_S, self._replanner.remaining_s)))
                 if self._suspect_late_damage():
                     self._plan_again(fault)
-            if not self.plan.faults:  # no later baseline would notice these
-                self._repairer.broken = self._traffic.failing()
+            if not self.plan.faults:
+                self._repairer.note_end()
         return ""
 
     def _suspect_late_damage(self) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 from math import ceil, inf
@@ -18,12 +18,13 @@ from evenkeel.chaos.prove import durations, health
 from evenkeel.chaos.prove.durations import WARM_UP_S
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.traffic import Traffic
-from evenkeel.chaos.prove.trial import Trial
+from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.kube.clusters.cluster import ClusterError
 
 CURE_TIMEOUT_S = 20.0
-EXPECTED_LOSSES = 5  # in the sample of new work, if the loss goes on at its rate; none is then under 1% likely
+EXPECTED_LOSSES = 5  # a sample that should have so many losses has none in under 1% of all cases
 LOST_BY_RESTART = "a dependency had to be restarted, which may itself have lost the work"
+STALLED = "none has been done since an earlier fault"
 
 
 @dataclass
@@ -36,8 +37,17 @@ class Repairer:
     was_interrupted: Callable[[], bool] = lambda: False
     rolled_out: Collection[str] = ()  # the plan replaces their pods anyway, so they may be restarted while healthy
     broken: set[str] = field(default_factory=set)  # the services that nothing could cure, so that nobody waits for them
+    stalled: set[str] = field(default_factory=set)  # the journeys whose work is not done any more
     problems: list[str] = field(default_factory=list)
     undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
+
+    def note_baseline(self, requests: Iterable[Requests]) -> None:
+        """Count as broken what fails before a fault, and no longer what has recovered."""
+        self.broken = {each.service for each in requests if each.is_failing} | (self.broken & self.traffic.unready())
+
+    def note_end(self) -> None:
+        """Count as broken what fails at the end of the run."""
+        self.broken = self.traffic.failing()
 
     def after(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
         """Repair what a fault has broken, and return its trial with what has helped, and with the journeys' work."""
@@ -46,13 +56,12 @@ class Repairer:
         trial = replace(
             trial, restarted=self.restart(application, suspects, durations.broken_callers(application, trial.fault))
         )
-        earlier = self.undisturbed_since
         stuck = set() if is_overloaded else affected & {*trial.failing} & traffic.failing()
-        cured_by = self._restart_dependencies(application, stuck, trial.restarted)
+        restarts = self._restart_dependencies(application, stuck, trial.restarted)
+        cured_by = {service: name for name, services in restarts.items() for service in services}
         self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # any other is late damage
-        has_restarted = self.undisturbed_since > earlier
         work, resumed = self._settle(application, trial)
-        if has_restarted:
+        if restarts:
             work |= {name: each._replace(lost=0, problem=LOST_BY_RESTART) for name, each in work.items() if each.lost}
         return replace(trial, cured_by=cured_by, work=work, resumed=resumed)
 
@@ -81,44 +90,53 @@ class Repairer:
 
     def _restart_dependencies(
         self, application: Application, stuck: set[str], restarted: Collection[str]
-    ) -> dict[str, str]:
-        """Restart the stuck services and what they call, one after another. Return whose restart has cured which."""
-        cured_by: dict[str, str] = {}
+    ) -> dict[str, set[str]]:
+        """Restart the stuck services and what they call, one after another. Return whom each attempt has cured."""
+        cured: dict[str, set[str]] = {}
         roots = [name for name in stuck if application.is_root(name, stuck)]
-        allowed = set(self.rolled_out).difference(restarted)
-        for name in (each for each in application.nearest_first(roots) if each in allowed):
-            if not (left := stuck - cured_by.keys()) or not self._try_restart(application, name):
+        for name in self._candidates(application.nearest_first(roots), restarted):
+            if not (left := stuck.difference(*cured.values())):
                 break
+            if not self._try_restart(application, name):
+                return cured | {name: set()}
             self.traffic.wait_until_steady(left, CURE_TIMEOUT_S, since=time.monotonic())
-            cured_by |= dict.fromkeys(left - self.traffic.failing(), name)
-        return cured_by
+            cured[name] = left - self.traffic.failing()
+        return cured
 
     def _settle(self, application: Application, trial: Trial) -> tuple[dict[str, Settlement], dict[str, str]]:
-        """Check the journeys' work. If new work is not done either, restart one caller after another until it is."""
-        traffic = self.traffic
-        work = traffic.settle(trial.healthy)
+        """Return what has become of each journey's work, and whose restart has resumed a stalled one."""
+        work = dict.fromkeys(self.stalled, Settlement(0, 0, STALLED)) | self.traffic.settle(trial.healthy, self.stalled)
         losing = {name: each for name, each in work.items() if each.lost and not each.problem}
         samples = {name: ceil(EXPECTED_LOSSES * each.accepted / each.lost) for name, each in losing.items()}
         # The sample's work stays, so that the next fault has something stored that it can lose.
         self.undisturbed_since = max(self.undisturbed_since, time.monotonic() if losing else trial.healthy)
-        stalled = traffic.stalled(samples)
-        resumed: dict[str, str] = {}
-        callers = sorted(_curable(application, trial.fault).intersection(self.rolled_out).difference(trial.restarted))
-        for name in sorted(callers, key=lambda name: bool(application.services[name].app.service)):  # workers first
-            if not stalled or not self._try_restart(application, name):
-                break
-            resumed |= dict.fromkeys(stalled - traffic.stalled({each: samples[each] for each in stalled}), name)
-            stalled -= resumed.keys()
-        if resumed:  # what had only been waiting is done by now
-            again = traffic.settle(trial.healthy)
+        if resumed := self._resume(application, trial, samples):  # what had only been waiting is done by now
+            again = self.traffic.settle(trial.healthy, work.keys() - resumed)
             work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
-        traffic.given_up |= stalled
         return work, resumed
 
+    def _resume(self, application: Application, trial: Trial, samples: Mapping[str, int]) -> dict[str, str]:
+        """Restart one caller after another until the new work of these journeys is done. Return whose has helped."""
+        stalled = self.traffic.stalled(samples)
+        resumed: dict[str, str] = {}
+        callers = _curable(application, trial.fault)
+        workers_first = sorted(callers, key=lambda name: (bool(application.services[name].app.service), name))
+        for name in self._candidates(workers_first, trial.restarted):
+            if not stalled or not self._try_restart(application, name):
+                break
+            resumed |= dict.fromkeys(stalled - self.traffic.stalled({each: samples[each] for each in stalled}), name)
+            stalled -= resumed.keys()
+        self.stalled |= stalled
+        return resumed
+
+    def _candidates(self, names: Iterable[str], restarted: Collection[str]) -> Iterator[str]:
+        """Yield the services that may be restarted although they look healthy, until the deadline."""
+        for name in names:
+            if name in self.rolled_out and name not in restarted and time.monotonic() <= self.deadline:
+                yield name
+
     def _try_restart(self, application: Application, name: str) -> bool:
-        """Restart a service that may be healthy, and the callers that don't survive that. False ends the search."""
-        if time.monotonic() > self.deadline:
-            return False
+        """Restart a service, and the callers that don't survive that. Return whether all have been restarted."""
         progress.report(f"restarting {name}, to see whether that helps")
         callers = [call.caller for call in application.calls if call.breaks_caller and call.dependency == name]
         return all(self._restart(application, each) for each in (name, *callers))

@@ -133,7 +133,7 @@ def _fault(application: Application, sighting: Sighting, within: list[str]) -> l
     fault = f"{_call('fault', name, app=_app(hit), target=target)} as fault"
     if subject.kind is not Stage.AWAY_AT_START:
         return _block(fault, within or [_recovery(subject.kind, hit)])
-    called = application.call(subject).reference.removeprefix("Service ")
+    called = application.call(subject).service
     away = _call(
         "patched", f"service/{called}", experiments.NO_ENDPOINTS, app=_app(application.services[subject.dependency])
     )

@@ -21,7 +21,7 @@ def measure(application: Application, trial: Trial, call: Call) -> DependencyOut
         evidence = causes.summary(requests, trial.failures(requests), trial.calls(requests))
         recovers = recovers if call.caller in trial.failing else Recovery.YES
     elif defined and all(calls and all(each.ok for each in calls) for _, calls in sent):
-        if any(pod.created > trial.injected for pod in trial.pods_of(call.caller)):
+        if trial.new_pods(call.caller):
             return None  # a new pod has no filter
         response, evidence = Response.UNAFFECTED, f"all {sum(len(calls) for _, calls in sent)} requests succeeded"
     else:

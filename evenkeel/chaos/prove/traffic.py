@@ -32,7 +32,6 @@ from evenkeel.kube.rest import Rest
 POLL_S = 0.5
 MAX_LAG_S = 5.0  # a probe pod whose log is older is replaced
 SAMPLE_TIMEOUT_S = 30.0
-STALLED = "its work has not been done since an earlier fault"
 DNS = replace(routes.DNS_TARGET, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
 
 
@@ -49,7 +48,6 @@ class Traffic:
         self.context = ExperimentContext(cluster, Rest.for_cluster(cluster), probed)
         self.targets: Sequence[Target] = ()
         self._journeys = [Journey(reference) for reference in self._profile.journeys]
-        self.given_up: set[str] = set()  # the journeys whose work is not done any more
         self._locust: UserTraffic | None = None
         self._stack = ExitStack()
         self._sending = self._stack.enter_context(ExitStack())
@@ -161,12 +159,9 @@ class Traffic:
         """Return the services whose requests keep failing, or that have an unready pod."""
         return {each.service for each in self.requests() if each.service and each.is_failing} | self.unready()
 
-    def settle(self, until: float) -> dict[str, Settlement]:
+    def settle(self, until: float, skipped: Collection[str]) -> dict[str, Settlement]:
         """Check the work that each journey had accepted by that time, and since `forget_work`."""
-        return {
-            each.name: Settlement(0, 0, STALLED) if each.name in self.given_up else each.settle(until)
-            for each in self._journeys
-        }
+        return {each.name: each.settle(until) for each in self._journeys if each.name not in skipped}
 
     def require_done_work(self) -> None:
         """Raise `JourneyError` if a journey's checks fail without any fault, since each fault would be blamed."""

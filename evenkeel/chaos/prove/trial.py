@@ -119,12 +119,14 @@ class Trial:
         """Return the pods that a service had at any time from the injection on."""
         return [pod for pod in self.pods if service in pod.services and pod.deleted >= self.injected]
 
+    def new_pods(self, service: str) -> list[PodLife]:
+        """Return the pods of a service that were created after the injection."""
+        return [pod for pod in self.pods_of(service) if pod.created > self.injected]
+
     def start_times(self) -> dict[str, float]:
         """Return the seconds that the slowest new pod of each target took to become Ready, if nothing held it up."""
         targets = self.fault.targets if self.fault.kind in (Scenario.ROLLOUT, Scenario.POD) else ()
-        new = {
-            name: [pod for pod in self.pods_of(name) if pod.created > self.injected and pod.ready] for name in targets
-        }
+        new = {name: [pod for pod in self.new_pods(name) if pod.ready] for name in targets}
         return {name: max(pod.ready[0] - pod.created for pod in pods) for name, pods in new.items() if pods}
 
     def calls(self, requests: Requests) -> list[Call]:

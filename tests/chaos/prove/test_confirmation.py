@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.dependency_outcomes import Response
 from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.result.measurement import measured_cell
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.plan import Omission, Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.journeys import Settlement
@@ -28,6 +29,7 @@ from tests.chaos.prove.applications import FAULTS, application, cell, outage, se
 from tests.chaos.prove.trials import (
     Failing,
     Rehearsal,
+    fault,
     hanging,
     health_checks,
     journey,
@@ -35,6 +37,7 @@ from tests.chaos.prove.trials import (
     old_pod,
     refused,
     requests,
+    result_of,
     trial,
 )
 
@@ -186,11 +189,27 @@ def test_calls_that_overloaded_the_cluster_together_are_not_disturbed_together_a
     assert [len(each.targets) > 1 for each in run.faults].count(True) == 1
 
 
+def own_notes(run: Rehearsal) -> list[str]:
+    """Return the notes of a run of pod kills, without the one that each such run must have."""
+    notes = prove_text.notes(run.findings, [])
+    notes.remove(prove_text.CRASH_NOTE)
+    return notes
+
+
+@pytest.mark.parametrize(("hit", "chain"), [(WEB, []), (DB, [DB])])
+def test_a_measured_outage_is_due_to_a_dependency_only_if_that_was_hit(hit: str, chain: list[str]) -> None:
+    estimate = cell(Scenario.POD, Effect.OUT, seconds=2, allowed_s=40, chain=[DB])
+    shop = application(service(WEB, estimate), service(DB), calls=f"{WEB}>{DB}")
+    result = result_of(shop, trial(fault(Scenario.POD, hit), requests(WEB, Failing(0, 14))))
+    measured = measured_cell(shop.services[WEB].row, estimate, [result])
+    assert (measured.measured is not None, measured.chain) == (True, chain)
+
+
 @pytest.mark.parametrize("estimate_s", [2, 30], ids=["worse", "better"])
 def test_a_wrong_estimate_is_a_note_and_fails_nothing(estimate_s: float) -> None:
     shop = application(service(DB, cell(Scenario.POD, Effect.OUT, seconds=estimate_s, allowed_s=40)))
     run = Rehearsal(shop, Scenario.POD).run(shows(requests(DB, Failing(0, 14))))
-    assert (len(run.faults), run.exit_code, len(prove_text.notes(run.findings, []))) == (1, 0, 1)
+    assert (len(run.faults), run.exit_code, len(own_notes(run))) == (1, 0, 1)
 
 
 @pytest.mark.parametrize(("estimate_s", "faults"), [(4, 2), (14, 1)], ids=["by a repetition", "by its estimate"])
@@ -269,7 +288,7 @@ def test_a_gap_in_a_drain_is_no_pass() -> None:
 def test_a_service_that_only_health_checks_have_reached_is_pointed_out() -> None:
     shop = application(*(service(name, cell(Scenario.POD)) for name in (WEB, API, DB)), calls=f"{WEB}>{DB}")
     run = Rehearsal(shop, Scenario.POD).run(shows(requests(WEB), health_checks(API), health_checks(DB)))
-    assert (run.findings.only_reached, len(prove_text.notes(run.findings, []))) == ({API}, 1)
+    assert (run.findings.only_reached, len(own_notes(run))) == ({API}, 1)
 
 
 def test_work_that_a_drain_lost_is_no_pass() -> None:

@@ -28,6 +28,7 @@ from tests.report.measurements import experiment
 WEB, API, DB = "shop/web", "shop/api", "shop/db"
 SHOP = application(*map(service, (WEB, API, DB)), calls=f"{WEB}>{DB}")
 KILL = fault(Scenario.POD, DB)
+SETTINGS = Settings(profile="kind")
 
 
 @pytest.fixture
@@ -48,13 +49,12 @@ def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, 
     traffic.settle.return_value = {}
     traffic.stalled.return_value = set()
     traffic.context.cluster.cpu_usage.return_value = None
-    settings = Settings(profile="kind")
-    return Executor(settings, traffic, Repairer(settings, traffic, rolled_out=SHOP.services)), traffic
+    return Executor(traffic, Repairer(SETTINGS, traffic, rolled_out=SHOP.services)), traffic
 
 
 def test_what_the_fault_has_broken_is_restarted_before_what_it_calls(restarted: list[str]) -> None:
     running, _ = executor(requests(WEB, Failing(1)), requests(API, Failing(1)), failing=[WEB, API])
-    _, recorded = running.run(SHOP, KILL, running.settings)
+    _, recorded = running.run(SHOP, KILL, SETTINGS)
     assert recorded is not None
     assert (restarted, recorded.restarted, running.repairer.broken) == (["web", "db"], {WEB: False}, {WEB})
 
@@ -63,7 +63,7 @@ def test_what_the_fault_has_broken_is_restarted_before_what_it_calls(restarted: 
 def test_a_healthy_dependency_is_restarted_only_within_the_plan(restarted: list[str], limit: dict[str, Any]) -> None:
     running, _ = executor(requests(WEB, Failing(1)), failing=[WEB])
     running.repairer = replace(running.repairer, **limit)
-    running.run(SHOP, KILL, running.settings)
+    running.run(SHOP, KILL, SETTINGS)
     assert restarted == ["web"]
 
 
@@ -71,7 +71,7 @@ def test_a_healthy_dependency_is_restarted_only_within_the_plan(restarted: list[
 def test_work_that_the_restart_of_a_dependency_may_have_lost_blames_nobody() -> None:
     running, traffic = executor(requests(WEB, Failing(1)), failing=[WEB])
     traffic.settle.return_value = {"buy": Settlement(19, 4, "")}
-    _, recorded = running.run(SHOP, KILL, running.settings)
+    _, recorded = running.run(SHOP, KILL, SETTINGS)
     assert recorded is not None
     assert (recorded.work["buy"].lost, bool(recorded.work["buy"].problem)) == (0, True)
 
@@ -79,7 +79,7 @@ def test_work_that_the_restart_of_a_dependency_may_have_lost_blames_nobody() -> 
 def test_a_service_that_the_restart_of_its_dependency_cures_can_be_tested_again(restarted: list[str]) -> None:
     running, traffic = executor(requests(WEB, Failing(1)))
     traffic.failing = lambda: set() if "db" in restarted else {WEB}
-    _, recorded = running.run(SHOP, KILL, running.settings)
+    _, recorded = running.run(SHOP, KILL, SETTINGS)
     assert recorded is not None
     assert (recorded.cured_by, running.repairer.broken) == ({WEB: DB}, set())
 
@@ -117,12 +117,12 @@ def test_work_that_stays_undone_is_cured_or_given_up_so_that_no_later_fault_is_b
     restarted: list[str], cure: str, names: list[str], resumed: dict[str, str]
 ) -> None:
     running, traffic = executor(requests(WEB))
-    traffic.given_up = set()
     traffic.settle.return_value = {"buy": Settlement(19, 4, "")}
     traffic.stalled = lambda journeys: set() if cure in ("", *restarted) else set(journeys)
-    _, recorded = running.run(SHOP, KILL, running.settings)
+    _, recorded = running.run(SHOP, KILL, SETTINGS)
     assert recorded is not None
-    assert (restarted, recorded.resumed, traffic.given_up) == (names, resumed, {"buy"} if cure == "nothing" else set())
+    assert (restarted, recorded.resumed) == (names, resumed)
+    assert running.repairer.stalled == ({"buy"} if cure == "nothing" else set())
 
 
 def test_a_journey_whose_check_fails_without_any_fault_is_refused() -> None:
@@ -134,7 +134,7 @@ def test_a_journey_whose_check_fails_without_any_fault_is_refused() -> None:
 def test_nothing_is_restarted_or_judged_after_an_interrupt(restarted: list[str]) -> None:
     running, _ = executor(requests(WEB, Failing(1)), failing=[WEB])
     running.repairer.was_interrupted = lambda: True
-    assert (running.run(SHOP, KILL, running.settings)[1], restarted) == (None, [])
+    assert (running.run(SHOP, KILL, SETTINGS)[1], restarted) == (None, [])
 
 
 @pytest.mark.usefixtures("restarted")
@@ -142,7 +142,7 @@ def test_damage_that_shows_during_the_next_fault_is_traced_to_the_earlier_one() 
     running, _ = executor(requests(API, Failing(10)), failing=[API])
     late, earlier = LateDamage(running.repairer), fault(Scenario.ROLLOUT, API)
     late.note(SHOP, trial(earlier, healthy=-20), 0)
-    running.run(SHOP, KILL, running.settings)
+    running.run(SHOP, KILL, SETTINGS)
     [sighting] = late.sightings(SHOP)
     assert (sighting.subject, sighting.watch_s > 30) == (earlier.subjects[0], True)
 
@@ -153,5 +153,5 @@ def test_the_outage_of_a_bystander_does_not_become_noise_that_hides_later_ones(
     failing: Failing, is_noise: bool
 ) -> None:
     running, traffic = executor(requests(API, failing))
-    running.run(SHOP, KILL, running.settings)
+    running.run(SHOP, KILL, SETTINGS)
     assert traffic.add_undisturbed.called is is_noise

@@ -50,7 +50,7 @@ def test_a_measurement_does_not_hide_that_a_call_goes_to_single_pods() -> None:
     assert call.to_pods
 
 
-@pytest.mark.parametrize(("called", "seconds"), [("shop/db", 2), ("shop/db-pods", 31)])
+@pytest.mark.parametrize(("called", "seconds"), [("shop/db", 5), ("shop/db-pods", 34)])
 def test_only_the_name_of_a_headless_service_may_stay_in_a_cache(called: str, seconds: float) -> None:
     shop = application(service("shop/db", headless=frozenset(["shop/db-pods"])))
     assert durations.withdrawal_s(shop, [called]) == seconds
