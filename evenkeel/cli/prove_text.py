@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from textwrap import shorten
 
-from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.measurement import LOAD_CHECK, Agreement, Measurement
 from evenkeel.base.result.model import Run
 from evenkeel.base.result.plan import PlanResult, Untested, WeaknessKind
@@ -14,6 +14,7 @@ from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove.comparison import CellOutcome
+from evenkeel.chaos.prove.coverage import Caveat
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import Plan
 from evenkeel.chaos.prove.peak_load import SATURATION_CHECK
@@ -31,7 +32,12 @@ REPAIR_NOTE = (
     "A fault that shows a weakness is repeated. What stays broken is restarted, and then, if needed, the related "
     "services that the plan rolls out."
 )
-CRASH_NOTE = "A pod kill sends SIGTERM, and finds a leader only by its Lease. Test a crash with container-kill."
+CAVEATS = {
+    Caveat.FAILED_WHILE_SLOW: "Requests failed while a dependency was slow, for which there is no limit: {}.",
+    Caveat.ONLY_REACHED: "Only shown to be reachable, not to work: {}. Add a request under `probes` in the policy.",
+    Caveat.PROBE_NOT_AWAITED: "A silence ended before a liveness or readiness probe could have failed: {}.",
+    Caveat.NO_CRASH: "Killed pods got SIGTERM. Test a crash, above all a leader's, with the fault container-kill.",
+}
 NOTE_WIDTH = 145  # two lines
 MAX_LINES = 6  # of each list below the weaknesses; the report has all
 
@@ -103,7 +109,7 @@ def summary(run: Run, prefix: str) -> str:
     lines = ["", f"{count(len(found.to_fix), 'weakness')}:"] if found.to_fix else ["", "No weakness was confirmed."]
     for number, each in enumerate(found.to_fix, 1):
         lines.append(f"  {number}. {describe_weakness(each, prefix)}")
-        lines += [f"     Measured: {each.evidence.replace(prefix, '')}.", f"     {remedy(each)}"]
+        lines += [f"     Measured: {without_namespace(each.evidence, prefix)}.", f"     {remedy(each)}"]
     unconfirmed = [f"{describe_weakness(each, prefix)} ({each.evidence}; {each.doubt})" for each in found.unconfirmed]
     lines += _section("Not confirmed", unconfirmed)
     lines += _section(
@@ -117,9 +123,14 @@ def summary(run: Run, prefix: str) -> str:
     lines += ["", f"{faults} made {len(planned.tested)} of {total} tests{tested and ': '}{tested}."]
     if run.plan and not run.plan.weaknesses and not any(each.subject.stage for each in planned.tested):
         lines.append("No dependency was tested, so a weakness in a call would not have been found.")
-    notes = [shorten(note.replace(prefix, ""), NOTE_WIDTH, placeholder=" …") for note in planned.notes]
+    notes = [shorten(without_namespace(note, prefix), NOTE_WIDTH, placeholder=" …") for note in planned.notes]
     lines += _section("Not tested", untested_lines(planned.untested, prefix))
     return "\n".join([*lines, *_section("Notes", notes)])
+
+
+def without_namespace(text: str, prefix: str) -> str:
+    """Remove `prefix` from the names in a text, but not from a path or from the name of another namespace."""
+    return re.sub(rf"(?<![^\s(]){re.escape(prefix)}", "", text)
 
 
 def _section(title: str, lines: Sequence[str]) -> list[str]:
@@ -132,11 +143,9 @@ def notes(findings: Findings, gaps: Sequence[str]) -> list[str]:
     lines = []
     if findings.overloads:
         lines.append(f"{count(findings.overloads, 'fault')} overloaded the cluster, and blamed nothing.")
-    if findings.only_reached:
-        names = join_truncated(sorted(findings.only_reached))
-        lines.append(f"Only shown to be reachable, not to work: {names}. Add a request under `probes` in the policy.")
-    if any(subject.scenario is Scenario.POD for subject in findings.tested):
-        lines.append(CRASH_NOTE)
+    for caveat, text in CAVEATS.items():
+        if names := sorted(name for each, name in findings.caveats if each is caveat):
+            lines.append(text.format(join_truncated(names)))
     wrong = {each.subject: each for each in findings.cells if each.measurement and each.measurement.refuted}
     if wrong:
         cells = [f"{subject} ({each.comparison})" for subject, each in wrong.items()]

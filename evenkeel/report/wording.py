@@ -335,8 +335,11 @@ def describe_diff(earlier: RunDiff) -> str:
 def worst_outage(experiment: Experiment) -> str:
     """Describe the longest outage among the targets with a limit. Targets that exceeded theirs come first."""
     limited = [t for t in experiment.targets if t.budget_s is not None]
+    if not limited and experiment.test:
+        return printable(experiment.reason)
     if not limited:
-        return printable(experiment.reason) if experiment.test else "no target with a limit"
+        longest_s = max((t.affected_s for t in experiment.targets), default=0.0)
+        return f"out for {duration(longest_s)}, with no limit" if longest_s else "no target with a limit"
     worst = max(limited, key=lambda t: (t.verdict is Verdict.FAIL, t.verdict is Verdict.UNKNOWN, t.affected_s))
     if not worst.longest_outage_s and not worst.probe_gaps:
         return "no outage" if len(limited) > 1 else f"{printable(worst.name)}: no outage"

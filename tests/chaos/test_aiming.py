@@ -120,6 +120,17 @@ def test_the_holder_of_a_lease_is_killed_unless_a_pod_is_named(
     assert selection.select(run.context, run.fault).name == hit
 
 
+@pytest.mark.parametrize(("target", "is_proven"), [("delete", True), ("kill", False)])
+def test_a_graceful_deletion_is_proven_within_the_grace_period(
+    api: FakeApi, settings: Settings, target: str, is_proven: bool
+) -> None:
+    run = open_run(settings, "pod-kill", NamedPod("reference", "web-1"), target)
+    victim = run.fault.select(run.context, target)
+    before = run.fault.evidence(run.context, victim)
+    api.objects[f"{PODS}/web-1"]["metadata"]["deletionTimestamp"] = "2026-01-31T09:30:20Z"
+    assert run.fault.verify(victim, before, run.fault.evidence(run.context, victim)) is is_proven
+
+
 def test_the_named_pod_is_killed(api: FakeApi, chaos: Chaos) -> None:
     with chaos.fault("pod-kill", on="pod/reference/web-2") as kill:
         kill.wait_for_recovery(within_s=30)

@@ -24,11 +24,20 @@ SYSTEM_PERMISSIONS = (*allow("delete get", "pods", "", SYSTEM_NAMESPACE), pod_dn
 
 
 def pod_uids(context: ExperimentContext, victim: Victim) -> Evidence:
-    """Return the UID of each of the victim's pods, or "gone" if no pod has that name and UID any more."""
+    """Return the UID of each of the victim's pods, or "gone" if no pod has that name and UID any more.
+
+    After a graceful deletion it is "terminating", because the grace period may outlast any wait for a proof.
+    """
     evidence = {}
     for name, uid in _uids_by_name(victim).items():
         pod = context.pod(victim.namespace, name)
-        evidence[f"UID of {name}"] = uid if pod is not None and pod.metadata.uid == uid else "gone"
+        if pod is None or pod.metadata.uid != uid:
+            state = "gone"
+        elif pod.metadata.deletion_timestamp and victim.target == GRACEFUL_DELETE_TARGET:
+            state = "terminating"
+        else:
+            state = uid
+        evidence[f"UID of {name}"] = state
     return evidence
 
 

@@ -29,6 +29,7 @@ EXIT_REPORT_S = 3.0  # from a container's exit until the API shows it
 UNQUEUED_S = 3.0  # from the start of a silence, until requests may wait for each other
 MOST = 0.8  # of the failures must fit a cause
 FAILING_SHARE = 0.2  # of the requests, for a service to count as needing its dependency
+SLOW_START = 2  # times its usual duration, and a start is more than slow
 FAINT = 10  # fewer failures may be noise that the baseline was too short to show
 _RESPONSES = (Outcome.STATUS, Outcome.CONTENT, Outcome.NOT_SERVING, Outcome.OK)  # a pod was reached, and responded
 _PLANNED = (Scenario.ROLLOUT, Scenario.DRAIN)
@@ -245,6 +246,8 @@ class _Workload(_View):
 
     def _is_cut(self, requests: Requests, call: Call) -> bool:
         """Return whether a stopping pod explains a failure, and a starting one does not."""
+        if outcome(call) is Outcome.OK:  # it was late, as the first requests to a new pod may be
+            return False
         is_own = requests.service == self.name
         for pod in self._stopped:
             is_stopping = pod.deleted <= call.end and call.start <= pod.exited
@@ -328,7 +331,7 @@ class _Caller(_View):
 
     def _of_start(self) -> Iterator[Sighting]:
         trial = self.trial
-        new = [pod for pod in trial.new_pods(self.call.caller) if pod.created < trial.lifted]
+        new = started_without(trial, self.application, self.call)
         if not (self.call.serves and new and new[0].ready and new[0].ready[0] > trial.lifted):
             return
         pod = new[0]
@@ -339,6 +342,12 @@ class _Caller(_View):
             f"running pods serve {self.call.serves} without it"
         )
         yield self._sighting(Kind.COUPLED_START, self._names, evidence)
+
+
+def started_without(trial: Trial, application: Application, call: model.Call) -> list[PodLife]:
+    """Return the caller's new pods that were created early enough to show how they start without the dependency."""
+    needed_s = SLOW_START * application.services[call.caller].start_s if call.serves else 0.0
+    return [pod for pod in trial.new_pods(call.caller) if pod.created + needed_s < trial.lifted]
 
 
 def has_started(trial: Trial, service: str) -> bool:

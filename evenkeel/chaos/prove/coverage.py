@@ -2,19 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from enum import Enum, auto
 from math import inf
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
 from evenkeel.base.result.probe_summary import bare_reason
-from evenkeel.chaos.prove import control_group
+from evenkeel.chaos.prove import causes, control_group, durations
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.chaos.result import FAIL, PASS, Result
 
 UNUSED = "no request makes that call; add one that does under `probes` in the policy"
 UNSEEN = "only its pods and health checks were watched; add a request under `probes` in the policy, or a journey"
+
+
+class Caveat(Enum):
+    """A limit of a result, which changes no verdict."""
+
+    FAILED_WHILE_SLOW = auto()
+    ONLY_REACHED = auto()  # health checks were all that the service and its callers were sent
+    PROBE_NOT_AWAITED = auto()
+    NO_CRASH = auto()
 
 
 def omission(
@@ -73,10 +83,18 @@ def may_have_been_idle(application: Application, trial: Trial, subject: Subject)
     return is_unused and is_fed and not any(each.is_real for each in trial.of([subject.service]))
 
 
-def is_only_reached(application: Application, trial: Trial, subject: Subject) -> bool:
-    """Return whether health checks were all that the subject's service and its callers were sent."""
+def caveats(application: Application, trial: Trial, subject: Subject) -> Iterator[Caveat]:
+    """Yield what the result of a tested subject must not be taken to mean."""
     reaching = _reaching(application, trial, subject)
-    return bool(reaching) and not any(each.is_real for each in reaching)
+    if reaching and not any(each.is_real for each in reaching):
+        yield Caveat.ONLY_REACHED
+    if subject.stage is Stage.SLOW and causes.needing(trial, subject.service):
+        yield Caveat.FAILED_WHILE_SLOW
+    service = application.services[subject.service]
+    if subject.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service):
+        yield Caveat.PROBE_NOT_AWAITED
+    if subject.scenario is Scenario.POD:
+        yield Caveat.NO_CRASH
 
 
 def _stayed_reachable(application: Application, trial: Trial, subject: Subject) -> bool:

@@ -18,6 +18,7 @@ from evenkeel.base.result.plan import Stage
 from evenkeel.base.result.verdict import merge
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
+from evenkeel.chaos.clients.probes.service_requests import until_timeout
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import run
@@ -262,7 +263,7 @@ def _targets(application: Application, trial: Trial) -> list[Target]:
             continue
         limit_s = application.limit_s(each.service, trial.fault.kind)
         calls = [
-            call
+            until_timeout(call, each.target)
             for call in each.history.between(trial.injected - 2 * STEADY_S, inf)
             if call.end >= trial.injected or call.ok
         ]

@@ -19,7 +19,7 @@ from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.verdict import with_checks
 from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, strengths
 from evenkeel.chaos.prove.comparison import CellOutcome
-from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
+from evenkeel.chaos.prove.model import Application, Call, PlannedFault, own_target
 from evenkeel.chaos.prove.trial import Sighting, Trial
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
@@ -43,7 +43,7 @@ class Findings:
     weaknesses: list[Weakness] = field(default_factory=list)
     suspected: dict[Subject, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
     alone: set[Subject] = field(default_factory=set)  # these must not share a fault any more
-    only_reached: set[str] = field(default_factory=set)  # tested services that nothing but health checks has reached
+    caveats: set[tuple[coverage.Caveat, str]] = field(default_factory=set)  # each with the service that it is about
     overloads: int = 0
     _unconfirmed: list[Weakness] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)
@@ -173,11 +173,8 @@ class Findings:
         if not seen and subject not in self.alone and coverage.may_have_been_idle(application, trial, subject):
             self.alone.add(subject)
             return
-        if subject.stage is Stage.AWAY_AT_START and not causes.has_started(trial, subject.service):
-            is_judged = (subject.service, subject.dependency) in self._served
-            doubts = (
-                [] if is_judged else ["a new pod did not start, and no silence has shown whether it can serve alone"]
-            )
+        if subject.stage is Stage.AWAY_AT_START:
+            doubts = [self._doubt_about_start(application, trial, application.call(subject))]
         omission = coverage.omission(application, trial, subject, self._results[-1], doubts)
         verdicts = [self._results[-1].verdict]
         for earlier in self.suspected.pop(subject, []):
@@ -205,12 +202,21 @@ class Findings:
         if omission and not seen:
             self.unmeasured[subject] = omission
         else:
-            self.only_reached.update([subject.service] if coverage.is_only_reached(application, trial, subject) else [])
+            self.caveats |= {(each, subject.service) for each in coverage.caveats(application, trial, subject)}
             revision = application.revision(subject)
             self.tested[subject] = Tested(
                 subject=subject, at=model.timestamp(), verdict=merge(verdicts), revision=revision
             )
         self._skip_pointless(application, trial, subject)
+
+    def _doubt_about_start(self, application: Application, trial: Trial, call: Call) -> str:
+        if causes.has_started(trial, call.caller):
+            return ""
+        if not causes.started_without(trial, application, call):
+            return "the new pod was created too late to start without the dependency"
+        if call.ends not in self._served:
+            return "a new pod did not start, and no silence has shown whether it can serve alone"
+        return ""
 
     def _may_be_of_rival(self, earlier: Sighting, *, is_clear: bool) -> bool:
         """Note whether a target of a shared fault showed nothing alone. Return whether a rival may be to blame."""

@@ -88,6 +88,7 @@ class PlanRun:
         self.observations: Observations | None = None
         self.plan = Plan([], [])
         self._start_s: dict[str, float] = {}  # a pod that a fault has made unready seems to have started only then
+        self._stop_s: dict[str, float] = {}  # no manifest shows that a program ignores SIGTERM
         self._peaks: RecordedUsage | None = None
         self.estimates = self._estimate()
         scope.check(self.estimates.application)
@@ -104,7 +105,9 @@ class PlanRun:
         """The application with all that the run has learned. Each overload halves what may start at once."""
         application = self.findings.with_lessons(self.estimates.application)
         services = {
-            name: dataclasses.replace(each, start_s=self._start_s.setdefault(name, each.start_s))
+            name: dataclasses.replace(
+                each, start_s=self._start_s.setdefault(name, each.start_s), stop_s=self._stop_s.get(name, each.stop_s)
+            )
             for name, each in application.services.items()
         }
         max_starts = max(1, application.max_starts >> self.findings.overloads)
@@ -250,6 +253,7 @@ class PlanRun:
         results = self.findings.experiments
         if trial is not None:
             self._start_s |= trial.start_times()
+            self._stop_s |= trial.stop_times()
             self._late_damage.note(application, trial, len(results) - 1)
         is_typical = results[-1].verdict == PASS and not suspected
         self._replanner.learn_from(fault, time.monotonic() - started if is_typical else None)

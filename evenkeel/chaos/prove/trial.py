@@ -129,6 +129,12 @@ class Trial:
         new = {name: [pod for pod in self.new_pods(name) if pod.ready] for name in targets}
         return {name: max(pod.ready[0] - pod.created for pod in pods) for name, pods in new.items() if pods}
 
+    def stop_times(self) -> dict[str, float]:
+        """Return the seconds from the deletion to the exit of the slowest pod, for each target of a rollout."""
+        targets = self.fault.targets if self.fault.kind is Scenario.ROLLOUT else ()
+        old = {name: [pod for pod in self.pods_of(name) if pod.exited < inf] for name in targets}
+        return {name: max(pod.exited - pod.deleted for pod in pods) for name, pods in old.items() if pods}
+
     def calls(self, requests: Requests) -> list[Call]:
         """Return the calls that the fault may have affected."""
         return requests.history.between(self.injected, self.ended)

@@ -78,6 +78,16 @@ def test_a_kept_alive_connection_that_ends_with_its_pod_is_cut_at_shutdown() -> 
     assert found(ROLLOUT, requests(WEB), kept, pods=REPLACED) == {(Kind.CUT_AT_SHUTDOWN, WEB)}
 
 
+def test_a_late_response_was_not_cut_although_a_pod_was_stopping() -> None:
+    kept = requests(WEB, Failing(5.25, 6, Outcome.OK, 200, 3), reuse=True)
+    assert found(ROLLOUT, requests(WEB), kept, pods=REPLACED) == {(Kind.FAILED_REQUESTS, WEB)}
+
+
+def test_only_a_rollout_shows_how_long_a_pod_takes_to_stop() -> None:
+    pods = [new_pod(WEB, 5), old_pod(WEB, deleted=5, exited=36)]
+    assert [trial(each, pods=pods).stop_times() for each in (ROLLOUT, KILL)] == [{WEB: 31}, {}]
+
+
 def test_a_killed_pod_may_cut_its_requests() -> None:
     assert not found(KILL, requests(WEB, refused(5.25, 6.5)), pods=REPLACED)
 

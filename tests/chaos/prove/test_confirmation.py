@@ -20,6 +20,7 @@ from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.plan import Omission, Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.prove.coverage import Caveat
 from evenkeel.chaos.prove.findings import MAX_ATTEMPTS, Findings
 from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
 from evenkeel.chaos.prove.plan_run import PlanRun
@@ -176,7 +177,7 @@ def test_a_fault_that_overloaded_the_cluster_once_is_made_up_for() -> None:
 def test_each_overload_halves_what_may_start_at_once() -> None:
     plan_run = PlanRun.__new__(PlanRun)
     plan_run.estimates = Mock(application=dataclasses.replace(PAIR, max_starts=4))
-    plan_run._start_s = {}
+    plan_run._start_s, plan_run._stop_s = {}, {}
     starts = []
     for overloads in range(4):
         plan_run.findings = Findings(overloads=overloads)
@@ -192,7 +193,7 @@ def test_calls_that_overloaded_the_cluster_together_are_not_disturbed_together_a
 def own_notes(run: Rehearsal) -> list[str]:
     """Return the notes of a run of pod kills, without the one that each such run must have."""
     notes = prove_text.notes(run.findings, [])
-    notes.remove(prove_text.CRASH_NOTE)
+    notes.remove(prove_text.CAVEATS[Caveat.NO_CRASH])
     return notes
 
 
@@ -288,7 +289,8 @@ def test_a_gap_in_a_drain_is_no_pass() -> None:
 def test_a_service_that_only_health_checks_have_reached_is_pointed_out() -> None:
     shop = application(*(service(name, cell(Scenario.POD)) for name in (WEB, API, DB)), calls=f"{WEB}>{DB}")
     run = Rehearsal(shop, Scenario.POD).run(shows(requests(WEB), health_checks(API), health_checks(DB)))
-    assert (run.findings.only_reached, len(own_notes(run))) == ({API}, 1)
+    assert {name for each, name in run.findings.caveats if each is Caveat.ONLY_REACHED} == {API}
+    assert len(own_notes(run)) == 1
 
 
 def test_work_that_a_drain_lost_is_no_pass() -> None:
@@ -374,3 +376,40 @@ def test_a_start_counts_only_if_the_dependency_was_out_of_reach(dependency: Requ
     calling = application(service(WEB), service(DB), calls=f"{WEB}>{DB}")
     run = Rehearsal(calling, Stage.AWAY_AT_START).run(shows(requests(WEB), dependency, pods=[new_pod(WEB, 3)]))
     assert run.exit_code == code
+
+
+@pytest.mark.parametrize(
+    ("stage", "probe_s", "failing", "caveats"),
+    [
+        (Stage.SLOW, 30, [Failing(1, 20)], {Caveat.FAILED_WHILE_SLOW}),
+        (Stage.SLOW, 30, [], set()),
+        (Stage.SILENT, 150, [], {Caveat.PROBE_NOT_AWAITED}),
+        (Stage.SILENT, 30, [], set()),
+    ],
+)
+def test_a_pass_says_what_it_does_not_mean(
+    stage: Stage, probe_s: float, failing: list[Failing], caveats: set[Caveat]
+) -> None:
+    shop = application(service(WEB, probes_s=frozenset([probe_s])), service(DB), calls=f"{WEB}>{DB}")
+    run = Rehearsal(shop, stage).run(shows(requests(WEB, *failing)))
+    assert run.findings.caveats == {(each, WEB) for each in caveats}
+
+
+@pytest.mark.parametrize(("created", "code"), [(1, 1), (19, 5), (21, 5)])
+def test_a_pod_that_had_no_time_to_start_is_neither_blamed_nor_passed(created: float, code: int) -> None:
+    shop = application(service(WEB, start_s=4), service(DB), calls=f"{WEB}>{DB}")
+    pod = new_pod(WEB, 24)
+    pod.created = created
+    run = Rehearsal(shop, Stage.SILENT, Stage.AWAY_AT_START).run(shows(requests(WEB), pods=[pod]))
+    assert run.exit_code == code
+
+
+@pytest.mark.parametrize(("outage_s", "code"), [(8, 0), (16, 1)])
+def test_a_hanging_request_adds_only_its_own_timeout_to_an_outage(outage_s: float, code: int) -> None:
+    shop = application(service(DB, cell(Scenario.POD, Effect.OUT, seconds=8, allowed_s=15)))
+    assert Rehearsal(shop, Scenario.POD).run(shows(requests(DB, hanging(0, outage_s)))).exit_code == code
+
+
+def test_the_namespace_is_left_out_of_names_only() -> None:
+    text = "shop/web (shop/db): GET /api/shop/cart to workshop/db"
+    assert prove_text.without_namespace(text, "shop/") == "web (db): GET /api/shop/cart to workshop/db"

@@ -30,7 +30,7 @@ from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.history.calls import CallHistory
+from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.safety import run_namespace, safety_session
 from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -230,6 +230,11 @@ def _history(target: Target, samples: Sequence[Sample], end: float, start: float
     in_flight = [due for due in missing if due > end - HANG_S - 1]
     unknown = [each.scheduled for each in samples if not each.outcome.conclusive] + missing[: -len(in_flight) or None]
     return CallHistory(calls, start, end, in_flight, _periods(sorted(unknown), target.interval_s))
+
+
+def until_timeout(call: Call, target: Target | None) -> Call:
+    """Return a call that ends when its client would have given up, so that the pod's longer wait adds no outage."""
+    return replace(call, duration_s=target.timeout_s) if target and call.duration_s > target.timeout_s else call
 
 
 def _periods(times: Sequence[float], interval_s: float) -> list[tuple[float, float]]:
