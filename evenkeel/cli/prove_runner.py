@@ -88,8 +88,9 @@ def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
     done = len(plan_run.findings.experiments)
     total = done + len(plan_run.plan.faults)
     action = describe_action(fault.kind, fault.targets, _namespace_prefix(plan_run))
+    again = "" if plan_run.findings.suspected.keys().isdisjoint(fault.subjects) else " (repeated)"
     remaining = format_estimate(plan_run.plan.seconds)
-    print_stderr(wrap_to_terminal(f"Fault {done + 1} of {total}, {remaining} to go: {action}"))
+    print_stderr(wrap_to_terminal(f"Fault {done + 1} of {total}, {remaining} to go: {action}{again}"))
 
 
 def _record_dependencies(plan_run: PlanRun, fault: PlannedFault) -> None:

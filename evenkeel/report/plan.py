@@ -28,7 +28,7 @@ _WEAKNESSES = {
         "Let its readiness probe succeed only when it has warmed up.",
     ),
     WeaknessKind.CUT_AT_SHUTDOWN: (
-        "Requests cut at shutdown: pods of {service} stop serving while they still have requests.",
+        "Requests cut at shutdown: pods of {service} stop serving while they still have or get requests.",
         "After a preStop sleep, finish open requests and close kept-alive connections before exiting.",
     ),
     WeaknessKind.STATE_LOST: (
@@ -44,8 +44,8 @@ _WEAKNESSES = {
         "Make its client look the name up again, and reconnect, after an error.",
     ),
     WeaknessKind.MISSING_TIMEOUT: (
-        "Missing timeout: {service} keeps waiting when {dependency} does not respond.",
-        "Give that call a timeout of a few seconds, both for connecting and for the response.",
+        "Missing or long timeout: {service} keeps waiting when {dependency} does not respond.",
+        "Limit that call to a few seconds, both for connecting and for the response.",
     ),
     WeaknessKind.SLOW_FALLBACK: (
         "Slow fallback: {service} can serve without {dependency}, but responds too late.",

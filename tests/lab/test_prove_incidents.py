@@ -82,6 +82,7 @@ def overloaded(lab: Lab) -> Iterator[None]:
 def test_an_overloaded_cluster_blames_no_healthy_service(lab: Lab, tmp_path: Path) -> None:
     cases = GROUPS["calls"]
     with incidents.installed(lab, cases, "fixed"), overloaded(lab):
-        proof = prove(tmp_path / "run", cases, "pod,rollout")
+        proof = prove(tmp_path / "run", cases, "pod,rollout", time="8m")
+    assert any(each.injected for each in proof.run.experiments), proof.output
     assert (proof.plan.weaknesses, proof.plan.unconfirmed) == ([], []), proof.output
     assert proof.code in (0, 5), proof.output

@@ -20,7 +20,7 @@ from evenkeel.chaos.clients.probes.service_requests import HANG_S, is_by_name
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.prove import model
-from evenkeel.chaos.prove.durations import PROPAGATION_S
+from evenkeel.chaos.prove.durations import PROPAGATION_S, hold_beyond_s
 from evenkeel.chaos.prove.model import KUBERNETES_API, Application
 from evenkeel.chaos.prove.trial import MIN_CALLS, Requests, Sighting, Trial, outcome
 from evenkeel.report.wording import count
@@ -284,7 +284,7 @@ class _Caller(_View):
             return
         yield from self._lost_work(call.caller)
         of_pods = list(self._of_pods())
-        yield from of_pods
+        yield from (replace(each, hold_s=hold_beyond_s(self._onset_s(each.weakness.kind))) for each in of_pods)
         if self.trial.fault.kind is Stage.SILENT:
             yield from self._of_silence(is_explained=bool(of_pods))
 
@@ -294,6 +294,11 @@ class _Caller(_View):
 
     def _since_injection(self, times: Iterable[float]) -> list[float]:
         return sorted(at - self.trial.injected for at in times if self.trial.injected <= at <= self.trial.ended)
+
+    def _onset_s(self, kind: Kind) -> float:
+        pods = self.trial.pods_of(self.call.caller)
+        times = (at for pod in pods for at in (pod.unready if kind is Kind.COUPLED_READINESS else pod.restarts))
+        return min(self._since_injection(times), default=0.0)
 
     def _of_pods(self) -> Iterator[Sighting]:
         trial = self.trial

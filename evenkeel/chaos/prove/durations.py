@@ -30,6 +30,7 @@ MAX_CONTROL_PLANE_OBSERVATION_S = 90.0
 MIN_HOLD_S = 14.0  # the first requests of a silence have all the time that a probe pod waits
 MAX_HOLD_S = 100.0
 PROBE_MARGIN_S = 3.0
+ONSET_FACTOR = 1.5
 MIN_START_TIMEOUT_S = 15.0
 DNS_CACHE_S = 31.0  # kubeadm lets CoreDNS cache a name for 30 s
 PROPAGATION_S = 2.0  # for a change of the endpoints to reach the proxies
@@ -53,6 +54,11 @@ def hold_s(caller: Service) -> float:
     """
     holds_s = (probe_s + PROBE_MARGIN_S for probe_s in caller.probes_s)
     return max([MIN_HOLD_S, *(each for each in holds_s if each <= MAX_HOLD_S)])
+
+
+def hold_beyond_s(onset_s: float) -> float:
+    """Return how long to repeat a fault on calls that took `onset_s` to harm a pod. A health check may be cached."""
+    return min(ONSET_FACTOR * onset_s, MAX_HOLD_S)
 
 
 def start_timeout_s(service: Service) -> float:

@@ -188,7 +188,7 @@ class Findings:
             elif self._known(earlier.weakness) is None:
                 is_symptom = again.weakness.kind is WeaknessKind.FAILED_REQUESTS
                 best = earlier if is_symptom and not earlier.rivals else again
-                best = dataclasses.replace(best, watch_s=earlier.watch_s)
+                best = dataclasses.replace(best, watch_s=earlier.watch_s, hold_s=max(earlier.hold_s, again.hold_s))
                 self._confirm(application, _with_experiments(best, earlier.weakness.experiments))
         self.suspect(application, seen)
         if subject.stage is Stage.SILENT:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
+from evenkeel.chaos.prove import control_group
 from evenkeel.chaos.prove.durations import WATCH_S
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.repair import CURE_TIMEOUT_S, Repairer
@@ -26,18 +27,23 @@ class LateDamage:
     def __init__(self, repairer: Repairer) -> None:
         self._repairer = repairer
         self._latest: dict[str, _Disturbance] = {}
+        self._is_overloaded = False
 
     def note(self, application: Application, trial: Trial, experiment: int) -> None:
         """Remember a fault, by its index among the experiments."""
+        self._is_overloaded = bool(control_group.overload(trial, application))
         for target in trial.fault.targets:
             for service in application.affected(trial.fault, target):
                 subject = trial.fault.subject_for(target, service)
                 self._latest[service] = _Disturbance(subject, experiment, trial.healthy)
 
     def sightings(self, application: Application) -> Iterator[Sighting]:
-        """Restart the services that had recovered and keep failing now, and yield a weakness for each."""
+        """Restart the services that had recovered and keep failing now, and yield a weakness for each.
+
+        After an overload nothing is done, because healthy services fail too and a restart adds load.
+        """
         traffic = self._repairer.traffic
-        if not (failing := traffic.failing() - self._repairer.broken):
+        if self._is_overloaded or not (failing := traffic.failing() - self._repairer.broken):
             return
         traffic.wait_until_steady(failing, CURE_TIMEOUT_S)
         requests = {each.service: each for each in traffic.requests() if each.service in failing and each.is_failing}

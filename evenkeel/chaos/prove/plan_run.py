@@ -238,6 +238,8 @@ class PlanRun:
         application = self.application
         offered = peak_load.offer(self.estimates, fault, self.settings)
         suspected = [each for subject in fault.subjects for each in self.findings.suspected.get(subject, ())]
+        hold_s = min(max((each.hold_s for each in suspected), default=0.0), self._replanner.remaining_s)
+        fault = dataclasses.replace(fault, recovery_s=max(fault.recovery_s, hold_s))
         started = time.monotonic()
         result, trial = self._executor.run(
             application,
@@ -282,7 +284,10 @@ class PlanRun:
         if results[-1].verdict is not PASS:
             return f"{results[-1].verdict}: {bare_reason(results[-1])}"
         omitted = [self.findings.unmeasured[each] for each in fault.subjects if each in self.findings.unmeasured]
-        return f"not tested: {omitted[0].subject}: {omitted[0].reason}" if omitted else PASS
+        if omitted:
+            return f"not tested: {omitted[0].subject}: {omitted[0].reason}"
+        outage_s = max((each.affected_s for each in results[-1].targets), default=0.0)
+        return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
 
     def _complete(self, application: Application, sighting: Sighting) -> Weakness:
         weakness = sighting.weakness

@@ -20,6 +20,8 @@ from evenkeel.report.plan import describe_weakness, remedy
 FOLDER = "tests"
 WIDTH = 100
 MIN_RECOVERY_TIMEOUT_S = 300.0
+RACE_ROUNDS = 3
+_RACES = (Kind.CUT_AT_SHUTDOWN, Kind.FAILED_REQUESTS, Kind.READY_TOO_EARLY)
 _TEMPLATE = '''\
 """{description}
 
@@ -79,7 +81,11 @@ def _call(function: str, *values: object, **named: object) -> str:
 
 
 def _block(header: str, lines: list[str]) -> list[str]:
-    return [f"with {header}:", *(f"    {line}" for line in lines)]
+    return [f"with {header}:", *_indented(lines)]
+
+
+def _indented(lines: list[str]) -> list[str]:
+    return [f"    {line}" for line in lines]
 
 
 def _app(service: Service) -> str:
@@ -99,6 +105,8 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
     lines = _fault(application, sighting, within)
     lines += [f"time.sleep({sighting.watch_s:.0f})  # the damage shows late"] if sighting.watch_s else []
     lines += after
+    if sighting.is_faint and sighting.weakness.kind in _RACES and sighting.subject.scenario is Scenario.ROLLOUT:
+        lines = [f"for _ in range({RACE_ROUNDS}):  # few requests fail, so one round may miss them", *_indented(lines)]
     requests = sighting.requests
     service = application.services[sighting.subject.service]
     if sighting.subject.stage is Stage.SLOW and service.app.service:
@@ -127,7 +135,7 @@ def _fault(application: Application, sighting: Sighting, within: list[str]) -> l
     service = application.services[subject.service]
     if subject.kind in (Stage.SILENT, Stage.SLOW):
         edge = f"{_app(service)}={application.call(subject).reference.removeprefix('Service ')}"
-        hold = f"time.sleep({_hold_s(sighting.weakness.kind, service):.0f})"
+        hold = f"time.sleep({max(sighting.hold_s, _hold_s(sighting.weakness.kind, service)):.0f})"
         return _block(f"{_call('fault', name, edges=[edge], target=target)} as fault", [hold, *within])
     hit = application.services[subject.dependency] if subject.kind is Stage.GONE else service
     fault = f"{_call('fault', name, app=_app(hit), target=target)} as fault"

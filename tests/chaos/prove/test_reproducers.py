@@ -12,12 +12,12 @@ import pytest
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.prove import experiments, reproducers
+from evenkeel.chaos.prove import causes, experiments, reproducers
 from evenkeel.chaos.prove.model import Kind
 from evenkeel.chaos.prove.trial import Requests, Sighting
 from evenkeel.testing import Chaos
 from tests.chaos.prove.applications import application, service
-from tests.chaos.prove.trials import fault, journey, requests
+from tests.chaos.prove.trials import fault, journey, old_pod, requests, trial
 
 WEB, DB = "shop/web", "shop/db"
 SHOP = application(service(WEB, replicas=2), service(DB), calls=f"{WEB}>{DB}")
@@ -86,3 +86,15 @@ def test_a_stuck_worker_is_judged_by_the_work_that_is_submitted_after_the_fault(
     assert isinstance(test, ast.FunctionDef)
     during, after, check = (ast.unparse(each) for each in test.body)
     assert ("lost" in during, "chaos.fault" in after, check) == (False, False, "assert later.lost == 0")
+
+
+@pytest.mark.parametrize("is_faint", [True, False])
+def test_a_rollout_in_which_few_requests_fail_is_tried_several_times(is_faint: bool) -> None:
+    tree = ast.parse(source(WeaknessKind.CUT_AT_SHUTDOWN, Scenario.ROLLOUT, requests=PAGE, is_faint=is_faint))
+    assert any(isinstance(node, ast.For) for node in ast.walk(tree)) is is_faint
+
+
+def test_a_silence_lasts_well_beyond_the_time_that_it_took_to_harm_a_pod() -> None:
+    silence = trial(fault(Stage.SILENT, f"{WEB}>{DB}"), PAGE, pods=[old_pod(WEB, unready=[24])])
+    [sighting] = causes.diagnose(silence, SHOP)
+    assert "time.sleep(36)" in reproducers.source(SHOP, sighting, Settings())

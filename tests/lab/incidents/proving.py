@@ -33,10 +33,11 @@ class Proof(NamedTuple):
         }
 
 
-def prove(directory: Path, cases: Collection[str], scenarios: str = "dependency,pod,rollout") -> Proof:
+def prove(directory: Path, cases: Collection[str], scenarios: str = "dependency,pod,rollout", time: str = "30m") -> Proof:
     directory.mkdir()
     incidents.write_policy(directory, cases)
-    done = _run("evenkeel", directory, "prove", f"-n{incidents.NAMESPACE}", f"--scenario={scenarios}", "--run-dir=run")
+    options = f"-n{incidents.NAMESPACE}", f"--scenario={scenarios}", f"--time={time}", "--run-dir=run"
+    done = _run("evenkeel", directory, "prove", *options)
     run = model.decode((directory / "run" / "run.json").read_bytes())
     assert run.plan is not None, done.stdout
     return Proof(done.returncode, done.stdout, run, run.plan)
