@@ -33,7 +33,9 @@ class Proof(NamedTuple):
         }
 
 
-def prove(directory: Path, cases: Collection[str], scenarios: str = "dependency,pod,rollout", time: str = "30m") -> Proof:
+def prove(
+    directory: Path, cases: Collection[str], scenarios: str = "dependency,pod,rollout", time: str = "30m"
+) -> Proof:
     directory.mkdir()
     incidents.write_policy(directory, cases)
     options = f"-n{incidents.NAMESPACE}", f"--scenario={scenarios}", f"--time={time}", "--run-dir=run"
