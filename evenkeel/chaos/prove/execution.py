@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from functools import partial
@@ -41,6 +41,7 @@ from evenkeel.kube.clusters.cluster import ClusterError
 BASELINE_TIMEOUT_S = 20.0
 LONG_BASELINE_S = 20.0
 POLL_S = 0.2
+PAUSE_POLL_S = 0.5
 UNFINISHED = "the rollout did not finish in time; see why its new pods are not Ready"
 
 
@@ -152,7 +153,8 @@ class Executor:
                 block.wait_for_recovery()
                 if fault.kind is Scenario.ROLLOUT and not block.run.recovered:
                     block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
-                self._pause_before_rollback(fault)
+                if fault.kind is Scenario.ROLLOUT:
+                    self._pause_before_rollback(block, fault.targets, application.affected(fault))
         result = _merged([collection.of_block(block.run).result() for block in blocks])
         runs = [block.run for block in blocks]
         if any(each.times.injected == inf or each.cut_short for each in runs):
@@ -167,16 +169,17 @@ class Executor:
             if all(map(self.traffic.is_unreachable, services)):
                 return
 
-    def _pause_before_rollback(self, fault: PlannedFault) -> None:
-        """Keep the outages of a rollout and of its rollback apart, or they would count as one long outage."""
-        recent = [
-            each.history.between(time.monotonic() - EPISODE_GAP_S, inf)
-            for each in self.traffic.requests()
-            if each.service in fault.targets
-        ]
-        if fault.kind is Scenario.ROLLOUT and any(call.error for calls in recent for call in calls):
-            self.traffic.wait_until_steady(fault.targets, RESPOND_WITHIN_S)
-            time.sleep(max(0.0, EPISODE_GAP_S + 1 - STEADY_S))
+    def _pause_before_rollback(self, block: Block, targets: Collection[str], affected: Collection[str]) -> None:
+        """Keep the outages of a rollout and of its rollback apart, or they would count as one long outage.
+
+        A caller that keeps failing may never recover, so it is not waited for.
+        """
+        for _ in attempts(RESPOND_WITHIN_S + EPISODE_GAP_S, PAUSE_POLL_S):
+            block.run.monitor.check()
+            sent = (each for each in self.traffic.requests() if each.is_users or each.service in affected)
+            awaited = (each for each in sent if each.service in targets or not each.is_failing)
+            if not any(outages.may_relapse(each.history.between(block.run.times.injected, inf)) for each in awaited):
+                return
 
     def _block(self, prepared: Prepared, *, is_inner: bool) -> Block:
         experiment, settings, fault = prepared

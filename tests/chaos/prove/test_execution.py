@@ -12,8 +12,10 @@ import pytest
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.chaos.clients.functions.journeys import JourneyError, Settlement
+from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history import pod_lives
+from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove import execution, health
 from evenkeel.chaos.prove.execution import Executor
@@ -162,3 +164,17 @@ def test_what_fails_after_an_overload_is_neither_restarted_nor_suspected(restart
     late = LateDamage(running.repairer)
     late.note(SHOP, trial(fault(Scenario.ROLLOUT, API), cpu_wait=1), 0)
     assert (list(late.sightings(SHOP)), restarted) == ([], [])
+
+
+@pytest.mark.parametrize("rate", [1, 2, 5, 10])
+def test_a_rollback_after_the_pause_does_not_prolong_the_outage_at_any_rate(rate: int) -> None:
+    calls: list[Call] = []
+
+    def send(error: str, count: int) -> None:
+        calls.extend([Call("GET /", (len(calls) + each) / rate, 0.01, error) for each in range(count)])
+
+    send("status 503", 12 * rate)
+    while outages.may_relapse(calls):
+        send("", 1)
+    send("status 503", 12 * rate)
+    assert outages.failing_s(calls) <= 12

@@ -57,6 +57,12 @@ def is_failing(requests: Sequence[Call], at: float, within_s: float) -> bool:
     return any(request.error for request in (*sent[-SUCCESS_THRESHOLD:], *recent))
 
 
+def may_relapse(requests: Sequence[Call]) -> bool:
+    """Return whether a failure of the next request might count as a part of an earlier outage."""
+    failed = [index for index, request in enumerate(requests) if request.error]
+    return bool(failed) and _are_close(requests, failed[-1], len(requests) - 1)
+
+
 def describe_failures(requests: Sequence[Call]) -> str:
     """Return the most frequent errors, such as "12 × status 503"."""
     errors = Counter(request.error for request in requests if request.error)
@@ -162,13 +168,19 @@ def _total_s(runs: Sequence[Sequence[Call]]) -> float:
     return math.fsum(interval.length for interval in merged)
 
 
+def _are_close(requests: Sequence[Call], earlier: int, later: int) -> bool:
+    """Without a fixed rate, failures belong together if they are close in time or in order."""
+    seconds = requests[later].start - requests[earlier].start
+    return seconds <= EPISODE_GAP_S or later - earlier <= 1 / MIN_FAILED_FRACTION
+
+
 def _bursts(requests: Sequence[Call]) -> Iterator[Burst]:
-    """Yield the runs of failures. Without a fixed rate, they belong together if they are close in time or in order."""
+    """Yield the runs of failures."""
     previous = 0
     for ok, group in groupby(range(len(requests)), key=lambda index: requests[index].ok):
         if not ok:
             run = list(group)
             start, end = requests[run[0]].start, requests[run[-1]].start
-            is_close = start - requests[previous].start <= EPISODE_GAP_S or run[0] - previous <= 1 / MIN_FAILED_FRACTION
+            is_close = _are_close(requests, previous, run[0])
             yield Burst(start, end, len(run), Interval(run[0], run[-1] + 1), is_relapse=is_close)
             previous = run[-1]
