@@ -61,6 +61,7 @@ HEALTH_TIMEOUT_S = 60.0
 REASON_WIDTH = 130  # two lines of progress; the report has all of it
 MAX_FAULTS_IN_VAIN = 2  # in a row; each waits for a baseline that the next is unlikely to get
 MAX_OVERLOADS = 4  # in a row
+OVERLOADED = "the cluster stays overloaded; give it more CPU, or test fewer services at a time"
 
 ENDING_ERRORS = (
     *(ClusterError, UsageError, RefusedError, GuardError, JournalError, StateError, LeaseBusyError),
@@ -117,6 +118,8 @@ class PlanRun:
     def problems(self) -> list[str]:
         """What the run has left broken."""
         broken = sorted(filter(None, self._repairer.broken | self._repairer.stalled))
+        if broken and any(each.starvation for each in self.findings.experiments[-1:]):
+            return [*self._repairer.problems, f"Still failing in the overloaded cluster: {', '.join(broken)}."]
         return [*self._repairer.problems, *(f"{name} still fails, and needs your attention" for name in broken)]
 
     def make_plan(self, *, read_only: bool = False) -> None:
@@ -160,7 +163,8 @@ class PlanRun:
             self._suspect_late_damage()
             if problems := self._health_problems():  # they would make each dry run refuse its fault
                 self._repairer.note_end()
-                return f"the cluster is not healthy: {'; '.join(problems)}; repair that, and run this again"
+                unhealthy = f"the cluster is not healthy: {'; '.join(problems)}; repair that, and run this again"
+                return OVERLOADED if result.starvation else unhealthy
             self._plan_again(fault)
             if not self.plan.faults:
                 progress.report(f"watching for late damage, for {LAST_WATCH_S:.0f} s")
@@ -308,5 +312,5 @@ class PlanRun:
         if sum(each.injected is None for each in results[-MAX_FAULTS_IN_VAIN:]) == MAX_FAULTS_IN_VAIN:
             return f"{MAX_FAULTS_IN_VAIN} faults in a row could not start"
         if sum(bool(each.starvation) and each.verdict != PASS for each in results[-MAX_OVERLOADS:]) == MAX_OVERLOADS:
-            return "the cluster stays overloaded; give it more CPU, or test fewer services at a time"
+            return OVERLOADED
         return ""
