@@ -33,10 +33,10 @@ REPAIR_NOTE = (
     "services that the plan rolls out."
 )
 CAVEATS = {
-    Caveat.FAILED_WHILE_SLOW: "Requests failed while a dependency was slow, for which there is no limit: {}.",
+    Caveat.FAILED_WHILE_SLOW: "Requests failed while a dependency was slow: {}. That does not fail the run.",
     Caveat.ONLY_REACHED: "Only shown to be reachable, not to work: {}. Add a request under `probes` in the policy.",
     Caveat.PROBE_NOT_AWAITED: "A silence ended before a liveness or readiness probe could have failed: {}.",
-    Caveat.NO_CRASH: "Killed pods got SIGTERM. Test a crash, above all a leader's, with the fault container-kill.",
+    Caveat.NO_CRASH: "Killed pods got SIGTERM. To test a crash, use --fault container-kill.",
 }
 NOTE_WIDTH = 145  # two lines
 MAX_LINES = 6  # of each list below the weaknesses; the report has all

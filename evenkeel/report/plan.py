@@ -28,7 +28,7 @@ _WEAKNESSES = {
         "Let its readiness probe succeed only when it has warmed up.",
     ),
     WeaknessKind.CUT_AT_SHUTDOWN: (
-        "Requests cut at shutdown: pods of {service} stop serving while they still have or get requests.",
+        "Requests cut at shutdown: pods of {service} stop while requests are still running or arriving.",
         "After a preStop sleep, finish open requests and close kept-alive connections before exiting.",
     ),
     WeaknessKind.STATE_LOST: (

@@ -29,7 +29,7 @@ EXIT_REPORT_S = 3.0  # from a container's exit until the API shows it
 UNQUEUED_S = 3.0  # from the start of a silence, until requests may wait for each other
 MOST = 0.8  # of the failures must fit a cause
 FAILING_SHARE = 0.2  # of the requests, for a service to count as needing its dependency
-SLOW_START = 2  # times its usual duration, and a start is more than slow
+SLOW_START = 2  # a pod that needs over this many times its usual start counts as unable to start
 FAINT = 10  # fewer failures may be noise that the baseline was too short to show
 _RESPONSES = (Outcome.STATUS, Outcome.CONTENT, Outcome.NOT_SERVING, Outcome.OK)  # a pod was reached, and responded
 _PLANNED = (Scenario.ROLLOUT, Scenario.DRAIN)
@@ -110,7 +110,8 @@ class _View:
     def _lasting(self, service: str, dependency: str, hit: str) -> Iterator[Sighting]:
         """Yield why `service` still failed at the end. One that came back with a service that it calls is left out."""
         trial = self.trial
-        yield from self._stalled(service, dependency) if dependency else ()
+        if dependency:
+            yield from self._stalled(service, dependency)
         is_root = service in trial.restarted or self.application.is_root(service, trial.failing)
         if service not in trial.failing or not is_root:
             return

@@ -84,7 +84,7 @@ def may_have_been_idle(application: Application, trial: Trial, subject: Subject)
 
 
 def caveats(application: Application, trial: Trial, subject: Subject) -> Iterator[Caveat]:
-    """Yield what the result of a tested subject must not be taken to mean."""
+    """Yield the limits of a tested subject's result, which the summary points out."""
     reaching = _reaching(application, trial, subject)
     if reaching and not any(each.is_real for each in reaching):
         yield Caveat.ONLY_REACHED

@@ -213,7 +213,7 @@ class Findings:
         if causes.has_started(trial, call.caller):
             return ""
         if not causes.started_without(trial, application, call):
-            return "the new pod was created too late to start without the dependency"
+            return "the dependency came back before a new pod had time to start"
         if call.ends not in self._served:
             return "a new pod did not start, and no silence has shown whether it can serve alone"
         return ""

@@ -106,7 +106,7 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
     lines += [f"time.sleep({sighting.watch_s:.0f})  # the damage shows late"] if sighting.watch_s else []
     lines += after
     if sighting.is_faint and sighting.weakness.kind in _RACES and sighting.subject.scenario is Scenario.ROLLOUT:
-        lines = [f"for _ in range({RACE_ROUNDS}):  # few requests fail, so one round may miss them", *_indented(lines)]
+        lines = [f"for _ in range({RACE_ROUNDS}):  # one rollout may not show this rare failure", *_indented(lines)]
     requests = sighting.requests
     service = application.services[sighting.subject.service]
     if sighting.subject.stage is Stage.SLOW and service.app.service:
@@ -135,7 +135,7 @@ def _fault(application: Application, sighting: Sighting, within: list[str]) -> l
     service = application.services[subject.service]
     if subject.kind in (Stage.SILENT, Stage.SLOW):
         edge = f"{_app(service)}={application.call(subject).reference.removeprefix('Service ')}"
-        hold = f"time.sleep({max(sighting.hold_s, _hold_s(sighting.weakness.kind, service)):.0f})"
+        hold = f"time.sleep({_hold_s(sighting, service):.0f})"
         return _block(f"{_call('fault', name, edges=[edge], target=target)} as fault", [hold, *within])
     hit = application.services[subject.dependency] if subject.kind is Stage.GONE else service
     fault = f"{_call('fault', name, app=_app(hit), target=target)} as fault"
@@ -151,10 +151,12 @@ def _fault(application: Application, sighting: Sighting, within: list[str]) -> l
     return _block(away, [f"time.sleep({withdrawal_s:.0f})  # until nothing leads to its pods", *restart])
 
 
-def _hold_s(kind: Kind, caller: Service) -> float:
+def _hold_s(sighting: Sighting, caller: Service) -> float:
+    kind = sighting.weakness.kind
     if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK):
         return durations.MIN_HOLD_S  # later requests may queue behind calls that do time out
-    return durations.hold_s(caller) + (caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0)
+    stop_s = caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0
+    return max(sighting.hold_s, durations.hold_s(caller) + stop_s)
 
 
 def _recovery(fault: Scenario | Stage, service: Service) -> str:

@@ -191,7 +191,7 @@ def test_calls_that_overloaded_the_cluster_together_are_not_disturbed_together_a
 
 
 def own_notes(run: Rehearsal) -> list[str]:
-    """Return the notes of a run of pod kills, without the one that each such run must have."""
+    """Return the run's notes, except the required one on SIGTERM."""
     notes = prove_text.notes(run.findings, [])
     notes.remove(prove_text.CAVEATS[Caveat.NO_CRASH])
     return notes

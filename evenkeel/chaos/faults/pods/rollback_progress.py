@@ -32,7 +32,7 @@ class Replacement:
             self._fewest, self._progressed = remaining, time.monotonic()
 
     def stalled(self, name: str) -> RollbackError:
-        """Return the error for a workload whose attempts have ended."""
+        """Return the error for a workload that has replaced no pod for `POD_TIMEOUT_S`."""
         return RollbackError(
             f"{name} has replaced no pod of the test revision in {POD_TIMEOUT_S:.0f} s: see its events"
         )
