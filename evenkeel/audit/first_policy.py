@@ -107,7 +107,7 @@ def render(draft: Draft) -> str:
     sections = [
         [f"extends: {draft.profile}"] if draft.profile else [],
         [f"owner_label: {_scalar(draft.owner_label)}" if draft.owner_label else "# owner_label: team"],
-        list(_environment_lines(draft)),
+        list(environment_lines(draft.environments, draft.report_only)),
         ["tiers:", _CRITICAL_EXAMPLE, *_tier_lines(draft)],
         list(_dependency_lines(draft)),
         [
@@ -120,14 +120,18 @@ def render(draft: Draft) -> str:
     )
 
 
-def _environment_lines(draft: Draft) -> Iterator[str]:
-    if draft.environments:
+def environment_lines(
+    environments: Mapping[str, DeclaredEnvironment], report_only: Sequence[ReportOnlyProposal] = ()
+) -> Iterator[str]:
+    """Yield the section of a policy that declares these normalized environments."""
+    if environments:
         yield "# Proposed from the layout. Only this is audited, so make it match what you deploy."
-        yield "# The report has this order, and the baseline these names."
+        yield "# Reports list the environments in this order. The baseline refers to them by name."
+        yield "# A source that can't be rendered stays UNKNOWN until you replace or remove it."
         yield "environments:"
-    reasons = dict(draft.report_only)
-    for name in sorted(draft.environments, key=lambda name: name in reasons):
-        keys = msgspec.to_builtins(draft.environments[name])
+    reasons = dict(report_only)
+    for name in sorted(environments, key=lambda name: name in reasons):
+        keys = msgspec.to_builtins(environments[name])
         sources = keys.pop("sources")
         yield f"  {_scalar(name)}:"
         if name in reasons:

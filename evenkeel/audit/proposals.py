@@ -15,7 +15,7 @@ from evenkeel.base.result.dependencies import DependencyGraph
 from evenkeel.base.result.matrix import Strength
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
-from evenkeel.kube.snapshot.views.ports import uses_host_port
+from evenkeel.kube.snapshot.views.ports import is_metrics_port_name, uses_host_port
 from evenkeel.kube.snapshot.views.software import image_name
 from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
 from evenkeel.model.dependencies.detectors.configuration import PROXY_IMAGES
@@ -96,7 +96,7 @@ def _single_pod_reason(workload: Workload, snapshot: Snapshot) -> str:
     may_serve = (
         not all(map(serves_only_metrics, workload.services))
         if workload.services
-        else any("metrics" not in port.name for port in ports)
+        else not all(is_metrics_port_name(port.name) for port in ports)
     )
     if not may_serve:
         return "it looks like a worker, which takes no requests"

@@ -13,6 +13,7 @@ from itertools import zip_longest
 from pathlib import Path
 
 import typer
+import yaml
 
 from evenkeel.audit import first_policy
 from evenkeel.audit.opening import NO_CLUSTER, InputOptions, open_input, unreadable_files
@@ -139,7 +140,7 @@ def _describe_unevaluated(audits: Sequence[baseline_runs.Audit]) -> str:
 
 
 def initialize(subject: Subject) -> list[str]:
-    """Write the policy, unless there is one, and the baseline. If the audit does not finish, no file is left.
+    """Write the policy, or only a declaration that it lacks, and the baseline. If the audit fails, nothing changes.
 
     Raises:
         OSError: A file can't be written.
@@ -151,10 +152,13 @@ def initialize(subject: Subject) -> list[str]:
     if os.path.lexists(baseline_path):
         exit_with_error(f"{baseline_path} exists already; to record it again, delete it, or use --prune")
     draft = None if has_policy else subject.draft(propose_report_only(subject.environments))
+    extended = _with_declaration(subject) if has_policy else ""
     warnings = []
     with interrupt.graceful_shutdown(), ExitStack() as created:
         if draft is not None:
             created.enter_context(_new_file(policy, first_policy.render(draft)))
+        elif extended:
+            created.enter_context(_changed_file(policy, extended))
         created.enter_context(_new_file(baseline_path, baseline.render(baseline.EMPTY)))
         audits = subject.audit(baseline_path)
         evaluated = [each.environment for each in audits if not each.is_unevaluated]
@@ -165,15 +169,16 @@ def initialize(subject: Subject) -> list[str]:
             _write(policy, first_policy.render(draft))
             audits = subject.audit(baseline_path)
         _require_service(audits)
-        warnings += _undeclared_gaps(subject.environments, audits) if draft is not None else []
+        warnings += _undeclared_gaps(subject.environments, audits) if draft is not None or extended else []
         audits = [each for each in audits if each.run.cluster.gates]
         debt = baseline_runs.record(audits, today() + timedelta(days=DEBT_DAYS))
         _write(baseline_path, baseline.render(debt))
     broken_tests = {each.id for audit in audits for each in audit.run.controls if each.layer == TESTS_LAYER}
     warnings += [f"{name} fails, and a test is no debt; fix it" for name in sorted(broken_tests)]
+    of_existing = f"Added `environments` to {policy}. They are guesses: review them." if extended else f"Kept {policy}."
     command = shlex.join(["evenkeel", "audit", *subject.source.manifests, *subject.selection])
     return [
-        *(_describe_draft(policy, draft) if draft is not None else [f"Kept {policy}."]),
+        *(_describe_draft(policy, draft) if draft is not None else [of_existing]),
         f"Wrote {baseline_path}: {_describe_debt(debt)}.",
         *(f"WARNING: {warning}" for warning in warnings),
         "",
@@ -181,8 +186,29 @@ def initialize(subject: Subject) -> list[str]:
     ]
 
 
+def _with_declaration(subject: Subject) -> str:
+    """Return the text of the existing policy with a declaration appended, or an empty string if it is to stay as it is.
+
+    A policy outside the paths may describe more than they hold. All environments gate, as they did without one.
+    """
+    policy = subject.policy_path
+    if policy.is_symlink() or policy.parent.resolve() not in {
+        Path(each).resolve() for each in subject.source.manifests
+    }:
+        return ""
+    text = policy.read_text(encoding="utf-8")
+    if "environments" in (yaml.safe_load(text) or {}) or not subject.declarations:
+        return ""
+    extended = "\n".join([text, *first_policy.environment_lines(subject.declarations), ""])
+    try:
+        yaml.safe_load(extended)
+    except yaml.YAMLError:  # nothing can be appended to a policy in flow style
+        return ""
+    return extended
+
+
 def _undeclared_gaps(discovered: Sequence[Environment], audits: Sequence[baseline_runs.Audit]) -> list[str]:
-    """Warn about what may be deployed, but can't be declared, because no later audit mentions it."""
+    """Warn about what may be deployed, but can't be declared, such as a link that leaves the repository."""
     files = {os.path.realpath(gap.file) for each in audits if each.run.coverage for gap in each.run.coverage.gaps}
     gaps = {
         gap.name: gap for each in discovered for gap in each.snapshot.gaps if os.path.realpath(gap.file) not in files
@@ -238,6 +264,18 @@ def _new_file(path: Path, text: str) -> Iterator[None]:
         yield
     except BaseException:
         path.unlink()
+        raise
+
+
+@contextmanager
+def _changed_file(path: Path, text: str) -> Iterator[None]:
+    """Replace the text of a file, and restore it if the block fails."""
+    before = path.read_bytes().decode()
+    _write(path, text)
+    try:
+        yield
+    except BaseException:
+        _write(path, before)
         raise
 
 

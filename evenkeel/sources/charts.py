@@ -13,11 +13,13 @@ from urllib.parse import urlsplit
 
 from evenkeel.base.inputs import programs
 from evenkeel.kube.artifacts.cache import cache_root, key
+from evenkeel.kube.unstructured import mappings
 from evenkeel.sources import chart_files, redaction, sandbox, semver
 from evenkeel.sources.model import SourceError
 from evenkeel.sources.repository import Repository
 
 NOT_FETCHED = "the chart is neither in the repository nor in the cache; allow downloads with --fetch"
+AMBIGUOUS = "the repository's chart differs from the cached download; use --fetch, or an empty EVENKEEL_CACHE"
 _NAME = re.compile(r"\w[\w.-]*(/\w[\w.-]*)*")
 _HIGHEST_VERSION = "999999.0.0"
 _LOOPBACK_HOSTS = ("localhost", "127.0.0.1", "::1")
@@ -37,17 +39,33 @@ def locate(repository: Repository, url: str, name: str, version_constraint: str)
     a chart is from, and any unrelated one of that name would be in an open range.
 
     Raises:
-        SourceError: The chart was not found. Without `options.fetch`, the message is `NOT_FETCHED`.
+        SourceError: The chart was not found. Without `options.fetch`, the message is `NOT_FETCHED`, or
+            `AMBIGUOUS` if the cache and the repository disagree.
     """
     if not _NAME.fullmatch(name):
         raise SourceError("the name of the chart is not valid; correct it")
+    is_bounded = not semver.satisfies(_HIGHEST_VERSION, version_constraint)
+    own = _newest(_vendored(repository, name.rpartition("/")[2]), version_constraint) if is_bounded else None
     try:
-        return _published(repository, url.rstrip("/"), name, version_constraint)
+        published = _published(repository, url.rstrip("/"), name, version_constraint)
     except SourceError:
-        is_bounded = not semver.satisfies(_HIGHEST_VERSION, version_constraint)
-        if is_bounded and (vendored := _newest(_vendored(repository, name.rpartition("/")[2]), version_constraint)):
-            return _as_directory(vendored)
-        raise
+        if own is None:
+            raise
+        return _as_directory(own)
+    # The cache would hide an edit of the repository's chart, and that chart may be a decoy. Only the user can choose.
+    if own and not repository.options.fetch and _content(repository, own) != _content(Repository(published), published):
+        raise SourceError(AMBIGUOUS)
+    return published
+
+
+def _content(boundary: Repository, chart: Path) -> tuple[object, ...]:
+    """Return the files of a chart, without what packaging rewrites or downloads."""
+    files = chart_files.read(boundary, chart, sandbox.Quota()).contents
+    dependencies = mappings(chart_files.metadata(files), "dependencies")
+    return (
+        {name: content for name, content in files.items() if not name.startswith(("Chart.", "charts/"))},
+        [{key: value for key, value in each.items() if value} for each in dependencies],
+    )
 
 
 def _published(repository: Repository, url: str, name: str, version_constraint: str) -> Path:

@@ -7,6 +7,7 @@ from functools import cache
 from pathlib import Path
 
 from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource
+from evenkeel.sources.declared.declaration import Declaration
 from evenkeel.sources.formats import files
 from evenkeel.sources.grouping import Group
 from evenkeel.sources.parts import Part
@@ -14,10 +15,16 @@ from evenkeel.sources.repository import Repository
 
 
 def declare(group: Group, paths: Sequence[Path]) -> DeclaredEnvironment | None:
-    """Return the normalized declaration of a group that was found in `paths`, or None if nothing of it renders."""
+    """Return the normalized declaration of a group that was found in `paths`, or None if it has no source."""
     parts = group.entry_point or group.parts
     manifests = {*group.borrowed_files, *(file for part in parts if part.plain for file in _files_of(part))}
     sources = (*(part.declared for part in parts if part.declared), *_covering(parts[0].repository, manifests, paths))
+    # What can't be rendered is declared too, so that it stays a gap until the user replaces or removes it.
+    unrendered = (part for part in parts if part.is_of_another_tool and not part.declared)
+    named = (
+        DeclaredSource(files=part.repository.label(part.path), recursive=part.path.is_dir()) for part in unrendered
+    )
+    sources += tuple(each for each in named if each not in sources and Declaration(parts[0].repository, {}).has(each))
     if not sources:
         return None
     return DeclaredEnvironment(

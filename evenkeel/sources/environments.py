@@ -44,7 +44,7 @@ from evenkeel.sources.reconcile import is_installer, mentions_installer
 from evenkeel.sources.rendering import follow_installers, render_repository
 from evenkeel.sources.repository import RenderOptions, Repository
 from evenkeel.sources.root import check_links, open_repository
-from evenkeel.sources.selection import select_environments, select_names
+from evenkeel.sources.selection import select_environments
 
 _WORKLOADS = (Deployment, StatefulSet, DaemonSet, ReplicaSet, ReplicationController, Job, CronJob, Pod)
 
@@ -54,7 +54,7 @@ def read_environments(
 ) -> list[Environment]:
     """Return the declared environments that have a source in the paths, or else what `discover` finds in them.
 
-    `policy` and `patterns` are the values of `--policy` and `--environment`. What the user has singled out gates.
+    `policy` and `patterns` are the values of `--policy` and `--environment`. What the user asks for gates.
 
     Raises:
         ProfileError: The policy is invalid.
@@ -69,11 +69,10 @@ def read_environments(
     if declaration is None or not (within := declaration.names_within(files)):
         return select_environments(discover(paths, options), patterns)
     declaration.check_covers(files)
-    environments = declared_rendering.render(declaration, select_names(within, patterns))
+    environments = declared_rendering.render_selected(declaration, within, patterns)
     is_whole = len(environments) == len(declaration.environments)
     outside = declared_inputs.outside(declaration.repository, environments) if is_whole else []
-    is_singled_out = bool(patterns) or declaration.singles_out(within)
-    return [dataclasses.replace(each, outside=outside, gates=each.gates or is_singled_out) for each in environments]
+    return [dataclasses.replace(each, outside=outside) for each in environments]
 
 
 def discover(paths: Sequence[str | Path], options: RenderOptions) -> list[Environment]:

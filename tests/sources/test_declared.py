@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
+import yaml
 
 from evenkeel.base.inputs.limits import LimitError
 from evenkeel.base.profile import ProfileError
@@ -98,6 +100,50 @@ def test_a_cluster_that_nobody_declares_is_a_gap(tmp_path: Path) -> None:
     [hub] = declared(tmp_path, "{p: {files: argo.yaml}}", files)
     assert [gap.name for gap in hub.snapshot.gaps] == ["cluster east"]
     assert replicas(declared(tmp_path, "{p: {files: argo.yaml, destination: east}}", files)) == {"p": {"web": 1}}
+
+
+@pytest.mark.parametrize(("other", "gaps"), [("files: a, namespaces: [pay]", []), ("files: b", ["Deployment pay/db"])])
+def test_a_workload_outside_all_namespaces_is_a_gap(tmp_path: Path, other: str, gaps: list[str]) -> None:
+    files = {"a/web.yaml": ROBUST, "a/db.yaml": ROBUST.replace("shop", "pay").replace("web", "db"), "b/web.yaml": WEB}
+    shop, _ = declared(tmp_path, f"{{p: {{files: a, namespaces: [shop]}}, q: {{{other}}}}}", files)
+    assert [gap.name for gap in shop.snapshot.gaps] == gaps
+
+
+def test_what_is_outside_all_destinations_is_a_gap(tmp_path: Path) -> None:
+    files = {f"hub/{name}.yaml": application(name, "web").replace("in-cluster", name) for name in ("east", "west")}
+    [east] = declared(
+        tmp_path, "{p: {files: hub, destination: east}}", files | {"web/a.yaml": WEB, "hub/a.yaml": ROBUST}
+    )
+    assert [gap.name for gap in east.snapshot.gaps] == ["Deployment shop/web", "cluster west"]
+
+
+def test_a_template_gets_its_parameters(tmp_path: Path) -> None:
+    template = {
+        "apiVersion": "template.openshift.io/v1",
+        "kind": "Template",
+        "parameters": [{"name": "N", "value": "1"}],
+        "objects": [yaml.safe_load(deployment("web", "'${{N}}'"))],
+    }
+    environments = declared(
+        tmp_path, "{p: {openshift_template: a.json, set: {'N': 4}}}", {"a.json": json.dumps(template)}
+    )
+    assert replicas(environments) == {"p": {"web": 4}}
+
+
+def test_a_link_that_leaves_the_repository_is_listed(tmp_path: Path) -> None:
+    (write(tmp_path / "repo", {"a/web.yaml": WEB}) / "more").symlink_to(tmp_path)
+    assert declared(tmp_path / "repo", "{p: {files: a}}", {})[0].outside == ["more"]
+
+
+def test_a_service_without_pods_fails_whatever_it_is_called(tmp_path: Path) -> None:
+    spec = "spec: {selector: {app: preview}, ports: [{port: 80}]}"
+    service = f"apiVersion: v1\nkind: Service\nmetadata: {{name: preview, namespace: shop}}\n{spec}"
+    files = {
+        "web.yaml": ROBUST,
+        "mailer.yaml": ROBUST.split("---")[0].replace("web", "mailer"),
+        "preview.yaml": service,
+    }
+    assert audit(tmp_path, files).exit_code == 1
 
 
 def test_no_report_has_a_declared_value(tmp_path: Path) -> None:

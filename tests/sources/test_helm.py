@@ -246,6 +246,20 @@ def test_a_chart_is_downloaded_only_with_fetch_and_then_cached(tmp_path: Path, f
     assert document.location == installed_by
 
 
+def test_neither_a_download_nor_a_local_chart_hides_the_other(tmp_path: Path, file_server: FileServer) -> None:
+    offline = write(tmp_path / "repository", chart("db", "1.0.0"))
+    online = write(offline.root, {}, fetch=True)
+    subprocess.run(["helm", "package", offline.root / "db"], cwd=file_server.directory, check=True)
+    subprocess.run(["helm", "repo", "index", file_server.directory], check=True)
+    fetched = charts.locate(online, file_server.url, "db", "1.0.0")
+    assert not offline.contains(fetched)
+    assert charts.locate(offline, file_server.url, "db", "1.0.0") == fetched
+    write(offline.root, {"db/values.yaml": "replicas: 7"})
+    assert charts.locate(online, file_server.url, "db", "1.0.0") == fetched
+    with pytest.raises(SourceError):
+        charts.locate(offline, file_server.url, "db", "1.0.0")
+
+
 def test_a_chart_is_found_in_the_repository_and_not_in_the_cache_of_helm(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

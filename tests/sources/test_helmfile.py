@@ -165,3 +165,13 @@ def test_init_proposes_that_values_which_no_release_uses_do_not_gate(
         result = run(command, ".", "--allow-helmfile")
         assert result.exit_code == 0, result.output
     assert "not with these values" in Path("evenkeel.yaml").read_text()
+
+
+@pytest.mark.parametrize(("allowed", "expected"), [(True, ([4], 0)), (False, ([], 1))])
+def test_a_declared_helmfile_gets_its_environment_but_no_consent(
+    tmp_path: Path, allowed: bool, expected: object
+) -> None:
+    write(tmp_path, {"evenkeel.yaml": "environments: {p: {helmfile: helmfile.yaml.gotmpl, environment: big}}"})
+    environments = "environments:\n  default:\n    values: [count: 2]\n  big:\n    values: [count: 4]\n---\n"
+    [declared] = read(tmp_path, environments + RELEASE + "  values: [replicas: {{ .Values.count }}]\n", allowed=allowed)
+    assert (replicas(declared), len(declared.snapshot.gaps)) == expected

@@ -24,7 +24,7 @@ from evenkeel.sources.environments import discover
 from evenkeel.sources.model import Environment, HelmValues, Overlay
 from evenkeel.sources.reconcile import mentions_installer
 from evenkeel.sources.repository import RenderOptions, Repository
-from evenkeel.sources.selection import select_environments, select_names
+from evenkeel.sources.selection import select_environments
 
 Audit = Callable[[Environment], Run]
 """Runs the controls and the simulation on an environment."""
@@ -34,8 +34,9 @@ NO_SOURCE = "a cluster dump has no source to edit; name the manifests, chart or 
 
 @dataclass
 class Evaluator:
-    """Evaluates `paths` in `repository`. With `whole_repository`, so are the environments that share files with them.
+    """Renders and audits the environments in `paths`.
 
+    With `whole_repository`, it also audits the other environments of `repository` that share a file with them.
     `patterns` are those of `--environment`, and `scale` those of `--scale`. Without a `kubernetes_version`, the
     `version_bound` of all environments holds for each, because the input does not show which of them share a cluster.
     """
@@ -114,9 +115,7 @@ class Evaluator:
     def _in_paths(self) -> list[Environment]:
         if self.declaration is None or not self._declared_in_paths:
             return discover(self.paths, self.repository.options)
-        environments = rendering.render(self.declaration, select_names(self._declared_in_paths, self.patterns))
-        is_singled_out = self.declaration.singles_out(self._declared_in_paths)
-        return [replace(each, gates=each.gates or is_singled_out) for each in environments]
+        return rendering.render_selected(self.declaration, self._declared_in_paths, self.patterns)
 
     def _others(self, own: Sequence[Environment]) -> list[Environment]:
         """Return the other environments that share a file with these. Of declared ones, only such are rendered."""

@@ -18,6 +18,7 @@ from evenkeel.kube.snapshot import manifests
 from evenkeel.model.impact.cluster_version import Bound
 from evenkeel.sources import archives, helm
 from evenkeel.sources.declared import declaration as declarations
+from evenkeel.sources.declared.declaration import directory_if_definition
 from evenkeel.sources.kustomize import kustomization
 from evenkeel.sources.model import Environment, HelmValues
 from evenkeel.sources.reconcile import mentions_installer
@@ -101,7 +102,7 @@ def propose(
     with workspace.copy_repository(root, copied, audited) as copy:
         values = tuple(map(copy.copy_of, options.values))
         repository = Repository(copy.root, replace(options, root=copy.root, values=values))
-        copied_paths = [copy.copy_of(_directory_if_definition(path)) for path in paths]
+        copied_paths = [copy.copy_of(directory_if_definition(path)) for path in paths]
         evaluator = Evaluator(repository, copied_paths, environments, audit, progress, scale, kubernetes_version)
         evaluator.declaration = declaration and replace(declaration, repository=repository)
         before = evaluator.evaluate()
@@ -157,13 +158,9 @@ def _takes_edit_by_version(layer: HelmValues, edited: Iterable[Path]) -> bool:
     return is_by_version and any(file.is_relative_to(layer.chart) for file in edited)
 
 
-def _directory_if_definition(path: Path) -> Path:
-    return path.parent if path.name in (*kustomization.FILE_NAMES, "Chart.yaml") else path
-
-
 def _stands_alone(path: Path) -> bool:
     """Return whether a path is a file that needs no other. Its directory, such as a home directory, may be huge."""
-    if not path.is_file() or path.is_symlink() or _directory_if_definition(path) != path:
+    if not path.is_file() or path.is_symlink() or directory_if_definition(path) != path:
         return False
     if kustomization.find_file(path.parent):
         return False

@@ -45,11 +45,11 @@ def check_json(text: str) -> None:
     Raises:
         YamlLimitError: The document is too long.
     """
-    _check_length(text, text.count("[") + text.count("{"), MAX_YAML_DOCUMENT_ENTRIES.value * JSON_LENGTH_FACTOR)
+    _check_length(text, MAX_YAML_DOCUMENT_ENTRIES.value * JSON_LENGTH_FACTOR)
 
 
-def _check_length(text: str, brackets: int, max_entries: int) -> None:
-    if brackets + text.count("\n") + text.count(",") > max_entries:
+def _check_length(text: str, max_entries: int) -> None:
+    if count_entries(text) > max_entries:
         raise YamlLimitError(str(MAX_YAML_DOCUMENT_ENTRIES.exceeded("a YAML document has more than")))
 
 
@@ -60,7 +60,7 @@ def check(text: str) -> None:
         YamlLimitError: The document is too long or too deeply nested.
     """
     brackets = text.count("[") + text.count("{")
-    _check_length(text, brackets, MAX_YAML_DOCUMENT_ENTRIES.value)
+    _check_length(text, MAX_YAML_DOCUMENT_ENTRIES.value)
     # Deep nesting needs many brackets or deep indentation; most documents have neither.
     if brackets > MAX_DEPTH or _may_be_deeply_indented(text):
         _check_depth(text)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Iterator, Sequence
-from difflib import get_close_matches
 
 from msgspec.structs import replace
 
@@ -12,9 +11,6 @@ from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Cause, Effect, Row, Strength
 from evenkeel.base.result.reasons import Reason, ReasonCode
 from evenkeel.kube.objects.networking import Service
-from evenkeel.kube.snapshot.snapshot import Snapshot
-from evenkeel.kube.snapshot.views.workloads import all_workloads
-from evenkeel.model.dependencies.inventory import is_exposed
 from evenkeel.model.reachability.entries import serves_only_metrics
 from evenkeel.model.reachability.paths import Paths, Trace
 from evenkeel.model.reachability.request import Break, Certainty, Origin
@@ -139,13 +135,3 @@ def _services_without_pods(paths: Paths) -> Iterator[tuple[Service, Break]]:
         found = next((each for each in traces[0].breaks if each.code is CauseCode.SELECTS_NO_POD), None)
         if found is not None and (not service.controller or paths.requests.get(service.reference)):
             yield service, found
-
-
-def is_unused(service: Service, paths: Paths, snapshot: Snapshot) -> bool:
-    """Return whether manifests show no client of a Service without pods, and no workload that it may be meant for."""
-    if snapshot.live or snapshot.gaps or is_exposed(service) or paths.requests.get(service.reference):
-        return False
-    neighbours = (each for each in snapshot.derive(all_workloads) if each.namespace == service.namespace)
-    names = [name for each in neighbours if not each.services for name in (each.name, *each.pod_labels.values())]
-    wanted = (service.name, *(service.spec.selector or {}).values())
-    return not any(get_close_matches(word, names) or any(name in word for name in names) for word in wanted)

@@ -22,10 +22,11 @@ from evenkeel.kube.snapshot.views.control_plane import NAMESPACE
 from evenkeel.kube.snapshot.views.services import run_time_labels
 from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.model.dependencies.detections import Gap, gap_sentences
+from evenkeel.model.dependencies.inventory import is_exposed
 from evenkeel.model.impact import adjustments, control_plane, dns, overload
 from evenkeel.model.impact.cells import CellBuilder
 from evenkeel.model.impact.columns import Column, Columns
-from evenkeel.model.impact.down_now import CurrentState, is_unused
+from evenkeel.model.impact.down_now import CurrentState
 from evenkeel.model.impact.estimate import Estimate
 from evenkeel.model.impact.outage_limit import classify
 from evenkeel.model.impact.propagation import ServiceGraph
@@ -203,18 +204,18 @@ class RowBuilder:
         for service, found in self._now.without_pods:
             if not self._profile.in_scope(service.namespace):
                 continue
-            if found.subject is service and is_unused(service, self._model.paths, self._snapshot):
-                continue  # its finding still counts
             name = row_name(Backend(service.reference, (), [service], ()))
             namesake = next((row for row in rows if row.name == name), None)
             workloads = namesake.workloads if namesake is not None else []
+            has_client = is_exposed(service) or self._model.paths.requests.get(service.reference)
+            may_be_unused = found.subject is service and not (has_client or namesake)
             down = Row(
                 name=name,
                 backend_summary="no pods",
                 workloads=workloads,
                 tier=self._profile.tier_of(["/".join(service.key)], [each.partition(" ")[2] for each in workloads]),
                 owner=self._owner(service) or (namesake.owner if namesake is not None else ""),
-                down_reason=found.summary,
+                down_reason=found.summary + ("; no client is known, so it may be unused" if may_be_unused else ""),
                 down_cause=found.cause,
                 entry_point=found.subject is not service or service.reference in self._model.dependencies.entry_points,
             )

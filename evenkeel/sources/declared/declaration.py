@@ -34,7 +34,7 @@ class Declaration:
 
     def names_within(self, paths: Sequence[Path]) -> list[str]:
         """Return the environments that have a source at or below one of the paths."""
-        places = [work_tree.locate(path.parent if path.name in (*FILE_NAMES, "Chart.yaml") else path) for path in paths]
+        places = [work_tree.locate(directory_if_definition(path)) for path in paths]
         if self.repository.root in places:
             return list(self.environments)
         return [
@@ -52,10 +52,6 @@ class Declaration:
         for path in paths if len(paths) > 1 else ():
             if not self.names_within([path]):
                 raise SourceError(f"{path} has no source of an environment; declare it, or audit it by itself")
-
-    def singles_out(self, names: Collection[str]) -> bool:
-        """Return whether these are only some of the environments, and none gates. Their user wants a verdict."""
-        return len(names) < len(self.environments) and not any(self.environments[name].gate for name in names)
 
     def has(self, source: DeclaredSource) -> bool:
         """Return whether the repository has all that a source names."""
@@ -79,8 +75,15 @@ class Declaration:
             yield f"{source.kustomize} has no kustomization"
         if source.chart and path.is_dir() and not os.path.exists(path / "Chart.yaml"):
             yield f"{source.chart} has no Chart.yaml"
+        if not self.repository.contains(path) or files.unrenderable(self.repository, source):
+            return
         if source.files and not any(files.applied(self.repository, path, recursive=source.recursive)):
             yield f"{source.files} has no manifests{'' if source.recursive else ' (`recursive` adds subdirectories)'}"
+
+
+def directory_if_definition(path: Path) -> Path:
+    """Return the directory of a kustomization file or a Chart.yaml, and any other path unchanged."""
+    return path.parent if path.name in (*FILE_NAMES, "Chart.yaml") else path
 
 
 def find(paths: Sequence[Path], options: RenderOptions, policy: str = "") -> Declaration | None:

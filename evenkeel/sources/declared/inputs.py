@@ -13,6 +13,7 @@ from evenkeel.base.inputs.limits import MIB
 from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource
 from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.sources import kustomize, plain, subcharts
+from evenkeel.sources.formats import files
 from evenkeel.sources.kustomize.kustomization import FILE_NAMES, is_remote
 from evenkeel.sources.model import Environment, SourceError
 from evenkeel.sources.reconcile import mentions_installer
@@ -45,7 +46,7 @@ def is_within(path: Path, places: set[Path] | frozenset[Path]) -> bool:
 def _places(repository: Repository, source: DeclaredSource) -> Iterator[Path]:
     path, *values = (repository.resolve(repository.root, name) for name in (*source.paths, *source.values))
     yield from (path, *values)
-    if source.helmfile or source.flux:
+    if source.helmfile or source.flux or files.unrenderable(repository, source):
         yield repository.root
     elif source.kustomize:
         yield from kustomize.inputs(repository, path)
@@ -89,7 +90,8 @@ def was_read(file: Path, read: Collection[Path]) -> bool:
 def outside(repository: Repository, environments: Sequence[Environment]) -> list[str]:
     """Return the manifests, charts and overlays that none of the environments reads, relative to the root.
 
-    A directory stands for all below it. This raises nothing, because such files must not affect a verdict.
+    Links that leave the repository are listed too, and a directory stands for all below it.
+    This raises nothing, because such files must not affect a verdict.
     """
     read = {path for environment in environments for path in environment.inputs}
     in_use = {repository.root, *read, *(parent for path in read for parent in path.parents)}
@@ -97,6 +99,8 @@ def outside(repository: Repository, environments: Sequence[Environment]) -> list
     with suppress(OSError, RecursionError):
         for parent, folders, names in os.walk(repository.root):
             folders[:] = [name for name in folders if not is_tool_directory(Path(parent, name))]
+            links = (Path(parent, name) for name in (*folders, *names) if Path(parent, name).is_symlink())
+            found.update(link for link in links if link not in read and not repository.contains(link))
             for file in (Path(parent, name) for name in names if name.lower().endswith(FILE_SUFFIXES)):
                 if not is_within(file, found) and not was_read(file, read) and _is_deployable(repository, file):
                     found.add(next(path for path in (*reversed(file.parents), file) if _is_unused(path, in_use)))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -21,6 +21,7 @@ from evenkeel.sources.model import Environment, Rendered, SourceError, with_sibl
 from evenkeel.sources.parts import Part, assemble, render_sources, with_installed
 from evenkeel.sources.reconcile import LOCAL, is_installer
 from evenkeel.sources.repository import Repository
+from evenkeel.sources.selection import select_names
 
 _FORMATS: dict[str, Callable[[Repository, Path, DeclaredSource], Source]] = collect_by_key(formats, "DECLARED")
 
@@ -40,6 +41,18 @@ def render(declaration: Declaration, names: Sequence[str]) -> list[Environment]:
     with gc_pause.paused():
         renderer.prepare([source for each in chosen.environments.values() for source in each.sources])
         return with_siblings([renderer.environment(name) for name in chosen.environments])
+
+
+def render_selected(declaration: Declaration, within: Sequence[str], patterns: Sequence[str]) -> list[Environment]:
+    """Render those of the environments `within` the user's paths that match `--environment`. It raises like `render`.
+
+    A user who asks for an environment wants a verdict on it. So it gates if a pattern selects it, or if the paths
+    select a part of the declaration in which nothing else would.
+    """
+    declared = declaration.environments
+    is_asked_for = bool(patterns) or (len(within) < len(declared) and not any(declared[name].gate for name in within))
+    environments = render(declaration, select_names(within, patterns))
+    return [replace(each, gates=each.gates or is_asked_for) for each in environments]
 
 
 def describe(environment: DeclaredEnvironment) -> str:
@@ -92,11 +105,9 @@ class _Renderer:
 
     def _of_manifests(self, name: str, declared: DeclaredEnvironment) -> Environment:
         parts = [self._parts[key] for key in dict.fromkeys(map(repr, declared.sources))]
-        key = repr((declared.sources, declared.skip))
-        if key not in self._clusters:
-            self._clusters[key] = with_installed([_without_installers(part, declared.skip) for part in parts])
-        clusters = self._clusters[key]
-        notes = Part(self._repository, parts[0].path, Rendered(gaps=self._destination_gaps(declared, clusters)))
+        clusters = self._installed(declared.sources, declared.skip)
+        gaps = [*self._destination_gaps(declared, clusters), *self._unclaimed(declared, clusters)]
+        notes = Part(self._repository, parts[0].path, Rendered(gaps=gaps))
         own = clusters.get(declared.destination) or Part(self._repository, parts[0].path)
         others = {each.namespace for each in own.workloads if not declared.has_namespace(each.namespace)}
         inputs = frozenset(path for part in clusters.values() for path in part.rendered.inputs)
@@ -105,13 +116,43 @@ class _Renderer:
         environment = assemble(name, [own.without_namespaces(others), notes])
         return replace(environment, inputs=inputs, read_paths=inputs - unrendered, unrendered_paths=unrendered)
 
+    def _installed(self, sources: tuple[DeclaredSource, ...], skip: Sequence[str]) -> Mapping[str, Part]:
+        key = repr((sources, skip))
+        if key not in self._clusters:
+            parts = (self._parts[each] for each in dict.fromkeys(map(repr, sources)))
+            self._clusters[key] = with_installed([_without_installers(part, skip) for part in parts])
+        return self._clusters[key]
+
+    def _unclaimed(self, declared: DeclaredEnvironment, clusters: Mapping[str, Part]) -> Iterator[CoverageGap]:
+        """Yield a gap for each cluster and workload of these sources that belongs to no environment."""
+        for destination, part in sorted(clusters.items()):
+            claims = [
+                (other, shared)
+                for other in (declared, *self._environments.values())
+                if other.destination == destination
+                and (shared := tuple(each for each in declared.sources if each in other.sources))
+            ]
+            if destination != LOCAL and not any(shared == declared.sources for _, shared in claims):
+                reason = "GitOps resources install into it; declare an environment with this `destination`"
+                yield CoverageGap(name=f"cluster {destination}", reason=reason)
+                continue
+            left = {(each.namespace, each.reference) for each in part.workloads}
+            for other, shared in claims:
+                if left and (own := self._installed(shared, declared.skip).get(destination)):
+                    left -= {
+                        (each.namespace, each.reference)
+                        for each in own.workloads
+                        if other.has_namespace(each.namespace)
+                    }
+            reason = "`namespaces` or `destination` leaves it out; declare an environment for it, which need not gate"
+            for namespace, reference in sorted(left):
+                yield CoverageGap(name=reference, reason=reason, namespaces=(namespace,))
+
     def _destination_gaps(self, declared: DeclaredEnvironment, clusters: Mapping[str, Part]) -> list[CoverageGap]:
-        """Return a gap for what goes to a cluster that is not declared, or may not reach the one that is."""
-        remote = clusters.keys() - {LOCAL}
+        """Return a gap for what may not reach the declared `destination`."""
         if not declared.destination:
-            claimed = {each.destination for each in self._environments.values() if each.sources == declared.sources}
-            reason = "GitOps resources install into it; declare an environment with this `destination`"
-            return [CoverageGap(name=f"cluster {name}", reason=reason) for name in sorted(remote - claimed)]
+            return []
+        remote = clusters.keys() - {LOCAL}
         is_reported = any(each.sources == declared.sources and not each.destination for each in self._gating)
         gaps = [] if is_reported else list(clusters[LOCAL].rendered.gaps)
         if declared.destination not in remote:

@@ -6,16 +6,20 @@ import os
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
 import yaml
 
+from evenkeel.base.inputs.bounded_yaml import count_entries
+from evenkeel.base.inputs.limits import MAX_YAML_ENTRIES
 from evenkeel.base.profile.environments import DeclaredSource
 from evenkeel.kube import unstructured
 from evenkeel.kube.kubernetes_yaml import has_type_keys, may_spell_type_keys
 from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.sources import plain, sandbox
+from evenkeel.sources.formats import submodule, unsupported
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.model import Rendered, SourceError
 from evenkeel.sources.repository import Repository
@@ -26,28 +30,47 @@ _KIND_AND_METADATA = tuple(re.compile(rf"^{key}:", re.MULTILINE) for key in ("(k
 def applied(repository: Repository, path: Path, *, recursive: bool = False) -> Iterator[Path]:
     """Yield a file itself, or those files of a directory that kubectl reads and that may hold an object.
 
+    Raises:
+        LimitError: The files that must be parsed to tell are too long together.
+
     Source: Kubernetes documentation, "Managing Workloads", "Recursive operations on local files".
     """
     if not os.path.isdir(path):
         yield path
+        return
     unreadable: list[OSError] = []
-    for parent, folders, names in os.walk(path, onerror=unreadable.append) if os.path.isdir(path) else ():
+    found: list[Path] = []
+    for parent, folders, names in os.walk(path, onerror=unreadable.append):
         folders[:] = sorted(name for name in folders if recursive and name != ".git")
-        candidates = (Path(parent, name) for name in sorted(names) if name.endswith(FILE_SUFFIXES))
-        yield from (file for file in candidates if _may_hold_objects(repository, file))
+        found += (Path(parent, name) for name in sorted(names) if name.endswith(FILE_SUFFIXES))
+    parsed_entries = 0
+    for file in found:
+        with suppress(SourceError, yaml.YAMLError):  # such a file becomes a gap
+            text = plain.read_text(repository, file)
+            if not all(key.search(text) for key in _KIND_AND_METADATA):
+                if not may_spell_type_keys(text):
+                    continue
+                if (parsed_entries := parsed_entries + count_entries(text)) > MAX_YAML_ENTRIES.value:
+                    raise MAX_YAML_ENTRIES.exceeded("the manifests together have more than")
+                if not has_type_keys(text):
+                    continue
+        yield file
     yield from (Path(error.filename) for error in unreadable)  # each becomes a gap
 
 
-def _may_hold_objects(repository: Repository, file: Path) -> bool:
-    with suppress(SourceError, yaml.YAMLError):
-        text = plain.read_text(repository, file)
-        return all(key.search(text) for key in _KIND_AND_METADATA) or (
-            may_spell_type_keys(text) and has_type_keys(text)
-        )
-    return True
+def unrenderable(repository: Repository, declared: DeclaredSource) -> Source | None:
+    """Return the source, which is only a gap, if `files` names the input of another tool or an empty submodule."""
+    path = repository.root / declared.paths[0]
+    if not declared.files or declared.substitute or not repository.contains(path):
+        return None
+    if os.path.isdir(path):
+        return next(submodule.find_sources(repository, path, ()), None)
+    return next(unsupported.find_sources(repository, path.parent, [path.name]), None)
 
 
 def _declared(repository: Repository, path: Path, declared: DeclaredSource) -> Source:
+    if source := unrenderable(repository, declared):
+        return replace(source, inputs=frozenset({path}))
     files = list(applied(repository, path, recursive=declared.recursive))
     return Source(path, "files", partial(_render, repository, files, declared.substitute), frozenset(files))
 
@@ -64,6 +87,10 @@ def _render(repository: Repository, files: list[Path], values: Mapping[str, obje
             quota.grow(len(pieces) * len(unstructured.text(value)))
             texts[file] = unstructured.text(value).join(pieces)
     rendered.extend(plain.parse_texts(repository, texts))
+    if not rendered.documents and not rendered.gaps:
+        raise SourceError(
+            "it has no manifest; declare it as `values` of its chart, or declare what your job renders from it"
+        )
     return rendered
 
 

@@ -227,3 +227,21 @@ def test_a_sidecar_to_which_no_route_leads_needs_neither_a_readiness_probe_nor_a
     routed_to_main = snapshot(workload, service, ingress(80), live=False)
     assert not evaluate_alone(catalogue.all_controls()["APP-20"], routed_to_main, profile.load("kubeadm")).findings
     assert counts("APP-20", workload, service, ingress(5556))
+
+
+@pytest.mark.parametrize(
+    ("tolerated", "cordoned", "fails"), [("pool", False, False), ("gpu", False, True), ("pool", True, True)]
+)
+def test_a_tainted_worker_counts_only_for_workloads_that_can_run_there(
+    tolerated: str, cordoned: bool, fails: bool
+) -> None:
+    spec = {"taints": [{"key": "pool", "effect": "NoSchedule"}], "unschedulable": cordoned}
+    node = {
+        "apiVersion": "v1",
+        "kind": "Node",
+        "spec": spec,
+        "status": {"conditions": [{"type": "Ready", "status": "True"}]},
+    }
+    nodes = [node | {"metadata": {"name": name}} for name in "abc"]
+    objects = snapshot(*nodes, *web(2, spec={"tolerations": [{"key": tolerated, "operator": "Exists"}]}))
+    assert bool(evaluate_alone(catalogue.all_controls()["SYS-19"], objects, profile.load("kubeadm")).findings) is fails

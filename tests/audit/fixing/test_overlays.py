@@ -114,3 +114,12 @@ def test_a_base_is_built_by_itself_only_once_for_all_rounds_of_fixes(
     overlays(tmp_path, east="")
     assert len(fix(tmp_path).applied) > 2
     assert build.call_count == 1
+
+
+@pytest.mark.parametrize(("chosen", "directory"), [([], "base"), (["e"], "overlays/east")])
+def test_a_shared_base_is_fixed_only_for_all_its_declared_environments(
+    tmp_path: Path, chosen: list[str], directory: str
+) -> None:
+    overlays(tmp_path, east="", west="")
+    write(tmp_path, {"evenkeel.yaml": "environments: {e: {kustomize: overlays/east}, w: {kustomize: overlays/west}}"})
+    assert {name.rpartition("/")[0] for name in changed(fix(tmp_path, environments=chosen))} == {directory}

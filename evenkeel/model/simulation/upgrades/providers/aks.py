@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from evenkeel.kube import unstructured
+from evenkeel.model.simulation.cloud import is_spot
 from evenkeel.model.simulation.model import Cluster
 from evenkeel.model.simulation.node_templates import AKS_NODE_POOL
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline
@@ -19,7 +20,7 @@ SOURCE = 'AKS documentation, "Configure rolling upgrades"'
 
 
 def _strategy(pool: Pool, _: Cluster) -> Strategy:
-    if any(node.labels.get("kubernetes.azure.com/scalesetpriority") == "spot" for node in pool.nodes):
+    if any(map(is_spot, pool.nodes)):
         return _spot_strategy(pool)
     settings = pool.settings
     unavailable = pool.count(settings.max_unavailable or 0)
