@@ -35,6 +35,7 @@ from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.cli.output import exit_on_error, print_json, print_stderr
 from evenkeel.report import runs
 from evenkeel.report.terminal import base_text
+from evenkeel.sources.declared import rendering
 from evenkeel.sources.model import Environment, SourceError
 from evenkeel.sources.root import check_links
 from evenkeel.sources.selection import SelectionError
@@ -89,13 +90,15 @@ def compare(
         selected = sides.selected(both.current, reader.environment)
         continued = {old.name: old for each in selected if (old := both.pairs.get(each.name))}
         removed = [each for each in sides.selected(both.earlier, reader.environment) if each.name not in continued]
-        old_audits = _audit([*continued.values(), *removed], approved, None)
+        old_audits = _audit([*continued.values(), *([] if both.is_declared else removed)], approved, None)
         predecessors = {name: old_audits[old.name] for name, old in both.pairs.items() if old.name in continued}
         selected = [settings.under_review(each, both.pairs.get(each.name)) for each in selected]
         new_audits = _audit(selected, approved, run_dir)
         change = Change(tree, both.current, both.pairs, new_audits, both.is_declared, both.inputs_of_others)
+        profile = approved.profile()
         comparisons = [
-            comparison.compare(predecessors.get(name), audited, change, lines) for name, audited in new_audits.items()
+            comparison.compare(predecessors.get(name), audited, change, lines, profile)
+            for name, audited in new_audits.items()
         ]
         for each in removed:
             lost = [] if both.is_declared else change.lost_from(old_audits[each.name])
@@ -103,11 +106,11 @@ def compare(
                 EnvironmentComparison(name=None, base_name=each.name, differences=lost, gates=each.gates)
             )
         for former in both.former:
-            comparisons = _with_former_sources(comparisons, former, approved, tree, lines)
-        comparisons += [
-            EnvironmentComparison(name=name, base_name=name, gates=gates, touched=False)
-            for name, gates in both.untouched.items()
-        ]
+            before = old_audits.get(former.before.name)
+            if before is None or before.environment is not former.before:
+                [before] = _audit([former.before], approved, None).values()
+            comparisons = _with_former_sources(comparisons, before, former, approved, tree, lines)
+        comparisons = _with_untouched(comparisons, both, approved, tree)
         unused = (
             change.undeclared_workloads()
             if both.is_declared
@@ -126,20 +129,35 @@ def compare(
     return BaseComparison(base=base, commit=tree.commit, verdict=verdict, environments=comparisons)
 
 
+def _with_untouched(
+    touched: Sequence[EnvironmentComparison], both: sides.Sides, approved: settings.Settings, tree: BaseTree
+) -> list[EnvironmentComparison]:
+    """Add the other environments. A check that can evaluate nothing must not pass, so audit them until one is known."""
+    comparisons = list(touched)
+    for name, gates in both.untouched.items():
+        if both.declaration and gates and not any(each.is_known for each in comparisons if each.gates):
+            audited = _audit(rendering.render(both.declaration, [name]), approved, None)[name]
+            comparisons.append(comparison.untouched(audited, tree))
+        else:
+            comparisons.append(EnvironmentComparison(name=name, base_name=name, gates=gates, touched=False))
+    return comparisons
+
+
 def _with_former_sources(
     comparisons: list[EnvironmentComparison],
+    old: Audited,
     former: sides.FormerSources,
     approved: settings.Settings,
     tree: BaseTree,
     lines: Sequence[ChangedLine],
 ) -> list[EnvironmentComparison]:
     before, after = former.before, settings.under_review(former.after, former.before)
-    old, new = (_audit([each], approved, None)[each.name] for each in (before, after))
+    [new] = _audit([after], approved, None).values()
     everything = frozenset({tree.work_tree})  # what leaves these sources may well be in the current ones
     change = Change(
         tree, [after], {after.name: before}, {after.name: new}, is_declared=True, inputs_of_others=everything
     )
-    result = comparison.compare(old, new, change, lines)
+    result = comparison.compare(old, new, change, lines, approved.profile())
     return comparison.with_former_sources(comparisons, old, result, only_services=former.may_lack_additions)
 
 

@@ -15,6 +15,7 @@ from pathlib import Path
 from evenkeel.base.inputs import bounded_file
 from evenkeel.base.inputs import work_tree as work_trees
 from evenkeel.base.inputs.git_history import History, find_checkout, git_directories, open_history
+from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
 from evenkeel.sources.environments import discover
 from evenkeel.sources.model import Environment, SourceError
 from evenkeel.sources.repository import RenderOptions, Repository
@@ -61,6 +62,13 @@ class BaseTree:
         if path.is_relative_to(self.root):
             return self.work_tree / path.relative_to(self.root)
         return path.resolve()
+
+    def is_generated(self, file: Path) -> bool:
+        """Return whether a job may have rendered this file: Git ignores it, so no commit shows what it was."""
+        if file.suffix not in FILE_SUFFIXES or not file.is_relative_to(self.work_tree) or not os.path.isfile(file):
+            return False
+        is_listed = file.relative_to(self.work_tree).as_posix() in self.listed
+        return not is_listed and not os.path.lexists(self.counterpart(file))
 
     def discover(self, paths: Sequence[Path], options: RenderOptions) -> list[Environment]:
         """Return the environments that these paths of the checkout had in the base. A path that is new has none.

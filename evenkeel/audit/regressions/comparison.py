@@ -18,10 +18,12 @@ from evenkeel.audit.regressions import (
     variables,
 )
 from evenkeel.audit.regressions.attribution import attribute
+from evenkeel.audit.regressions.base_tree import BaseTree
 from evenkeel.audit.regressions.changed_lines import ChangedLine
 from evenkeel.audit.regressions.object_edits import ObjectEdits
 from evenkeel.audit.regressions.pairing import Audited
 from evenkeel.audit.regressions.unaudited import Change
+from evenkeel.base.profile import Profile
 from evenkeel.base.result.base_comparison import Difference, EnvironmentComparison
 from evenkeel.base.result.cell_comparison import Direction
 from evenkeel.base.result.coverage import Coverage
@@ -29,18 +31,24 @@ from evenkeel.base.result.matrix import Cell
 from evenkeel.base.result.model import Run, Verdict
 
 
-def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[ChangedLine]) -> EnvironmentComparison:
+def compare(
+    old: Audited | None, new: Audited, change: Change, lines: Sequence[ChangedLine], profile: Profile
+) -> EnvironmentComparison:
     """Return the differences in one environment, those that fail first. `old` is None if it is new."""
     tree = change.tree
     old_environment, old_run = (old.environment, old.run) if old else (None, None)
     current_gaps = gaps.all_gaps(new.environment, new.run, tree)
     old_gaps = gaps.all_gaps(old.environment, old.run, tree) if old else []
     edits = ObjectEdits(old_environment, new.environment)
-    added_gaps, known_gaps = gaps.split_by_age(old_gaps, current_gaps)
+    if change.is_declared and not new.run.strict:
+        old_gaps += gaps.of_unknown_age(current_gaps, new.environment, tree)
+    added_gaps, known_gaps = gaps.split_by_age(
+        old_gaps, current_gaps, gaps.moved_sources(old_environment, new.environment)
+    )
     new_gaps = [gaps.new_gap(gap, lines) for gap in added_gaps]
     edited_gaps = list(gaps.edited_gaps(known_gaps, lines, edits, tree, strict=new.run.strict))
     abandoned = services.abandoned_services(old, new) if old and not new_gaps else {}  # its pods may only be unread
-    of_services = list(services.service_differences(old_run, new.run, abandoned))
+    of_services = list(services.service_differences(old_run, new, abandoned))
     of_findings = _without_remaining_causes(findings.finding_differences(old_run, new.run), of_services, new.run)
     reasons = {gap.reason for gap in current_gaps}  # a manifest that can't be decoded is also a finding
     distinct = [each for each in of_findings if not any(reason in each.message for reason in reasons)]
@@ -52,7 +60,7 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     if not new_gaps:
         differences += doubts.new_doubts(old_run, new.run, edits)
     if old and not new_gaps:
-        differences += removed_services.stranded_callers(old, new, edits)
+        differences += removed_services.stranded_callers(old, new, edits, profile)
     if old:
         differences += doubts.restrictions_of_unknown_reach(edits, strict=new.run.strict)
     differences = [settings.named_as_in_checkout(each, tree) for each in _without_false_improvements(differences)]
@@ -82,14 +90,26 @@ def compare(old: Audited | None, new: Audited, change: Change, lines: Sequence[C
     return EnvironmentComparison(
         name=new.environment.name,
         base_name=old_environment.name if old_environment else None,
-        workloads=coverage.workloads - coverage.unknown_workloads
-        if new.run.matrix and new.run.matrix.has_evaluated_service
-        else 0,
+        workloads=_evaluated_workloads(new.run),
         differences=sorted(all_differences, key=_worst_first),
         gates=new.gates,
         known_failures=max(0, failures - new_failures),
         known_gaps=len(known_gaps) + (0 if new_gaps else coverage.unknown_workloads),
     )
+
+
+def untouched(audited: Audited, tree: BaseTree) -> EnvironmentComparison:
+    """Return how much can be evaluated of a gating environment that reads no changed file."""
+    name, run = audited.environment.name, audited.run
+    unknown = len(gaps.all_gaps(audited.environment, run, tree)) + (run.coverage or Coverage()).unknown_workloads
+    return EnvironmentComparison(
+        name=name, base_name=name, workloads=_evaluated_workloads(run), known_gaps=unknown, touched=False
+    )
+
+
+def _evaluated_workloads(run: Run) -> int:
+    coverage = run.coverage or Coverage()
+    return coverage.workloads - coverage.unknown_workloads if run.matrix and run.matrix.has_evaluated_service else 0
 
 
 def with_former_sources(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 
 from evenkeel.audit.regressions.base_tree import BaseTree
@@ -40,16 +40,27 @@ def all_gaps(environment: Environment, run: Run, tree: BaseTree) -> list[Coverag
 
 
 def split_by_age(
-    old_gaps: Sequence[CoverageGap], gaps: Sequence[CoverageGap]
+    old_gaps: Sequence[CoverageGap], gaps: Sequence[CoverageGap], moved: Collection[str] = ()
 ) -> tuple[list[CoverageGap], list[CoverageGap]]:
-    """Return the gaps that are new, and those that the base has too."""
-    remaining = Counter(map(_key, old_gaps))
+    """Return the gaps that are new, and those that the base has too, whichever of the `moved` paths they name."""
+    remaining = Counter(_key(gap, moved) for gap in old_gaps)
     new: list[CoverageGap] = []
     known: list[CoverageGap] = []
     for gap in gaps:
-        remaining[_key(gap)] -= 1
-        (new if remaining[_key(gap)] < 0 else known).append(gap)
+        remaining[_key(gap, moved)] -= 1
+        (new if remaining[_key(gap, moved)] < 0 else known).append(gap)
     return new, known
+
+
+def moved_sources(old: Environment | None, new: Environment) -> set[str]:
+    """Return the paths that only one of the two sides declares."""
+    return {*old.source_paths} ^ {*new.source_paths} if old and new.is_declared else set()
+
+
+def of_unknown_age(gaps: Sequence[CoverageGap], environment: Environment, tree: BaseTree) -> list[CoverageGap]:
+    """Return the gaps in valid files that a job has rendered. No commit shows whether the base has them too."""
+    valid = {(gap.name, gap.reason) for gap in environment.snapshot.gaps if gap.line and not gap.invalid}
+    return [gap for gap in gaps if (gap.name, gap.reason) in valid and tree.is_generated(Path(gap.file))]
 
 
 def new_gap(gap: CoverageGap, lines: Sequence[ChangedLine]) -> Difference:
@@ -70,13 +81,16 @@ def edited_gaps(
             yield _difference(gap, line, "was changed, but can't be evaluated", fails=strict)
 
 
-def _key(gap: CoverageGap) -> tuple[str, ...]:
+def _key(gap: CoverageGap, moved: Collection[str]) -> tuple[str, ...]:
     """An error that moves to another line is the same gap. So is one in another order, which Helm varies by itself.
 
     Another version of what is not fetched is an edit of its gap.
     """
     reason = re.sub(r"(?<=:)\d+|(?<=line )\d+|(?<=column )\d+", "", gap.reason)
-    return _VERSION.sub("", gap.name), ",".join(gap.kinds), *sorted(re.findall(r"\w+", reason))
+    name = gap.name
+    for path in sorted(moved, key=len, reverse=True):
+        name, reason = (re.sub(rf"(?<![\w./-]){re.escape(path)}(?![\w.-])", "", text) for text in (name, reason))
+    return _VERSION.sub("", name), ",".join(gap.kinds), *sorted(re.findall(r"\w+", reason))
 
 
 def _changed_overlays(

@@ -11,7 +11,7 @@ from contextlib import suppress
 from evenkeel.audit.regressions.object_edits import ObjectEdits
 from evenkeel.audit.regressions.pairing import Audited
 from evenkeel.audit.regressions.services import rows_by_name
-from evenkeel.base import profile as profiles
+from evenkeel.base.profile import Profile
 from evenkeel.base.result.base_comparison import Difference
 from evenkeel.base.result.cell_comparison import Direction
 from evenkeel.base.result.matrix import Strength
@@ -20,7 +20,7 @@ from evenkeel.kube.snapshot.snapshot import Unreadable
 from evenkeel.model.dependencies.graph import build_graph
 
 
-def stranded_callers(old: Audited, new: Audited, edits: ObjectEdits) -> Iterator[Difference]:
+def stranded_callers(old: Audited, new: Audited, edits: ObjectEdits, profile: Profile) -> Iterator[Difference]:
     """Yield each service that still calls a removed Service. It fails unless that dependency was soft."""
     before, after = edits.objects
     removed = {name: obj for name, obj in before.items() if isinstance(obj, Service) and name not in after}
@@ -32,7 +32,7 @@ def stranded_callers(old: Audited, new: Audited, edits: ObjectEdits) -> Iterator
     )
     calls: set[tuple[str, str]] = set()
     with suppress(Unreadable):
-        edges = restored.derive(build_graph, profiles.load().for_manifests()).edges
+        edges = restored.derive(build_graph, profile).edges
         calls = {(each.source, each.target) for each in edges if each.target in removed and not each.external_only}
     rows = {workload: row for row in rows_by_name(old.run).values() for workload in row.workloads}
     for caller, service in sorted(calls):

@@ -27,13 +27,13 @@ def rows_by_name(run: Run | None) -> dict[str, Row]:
     return {row.name: row for row in run.matrix.rows if not row.gap} if run and run.matrix else {}
 
 
-def service_differences(old_run: Run | None, new_run: Run, abandoned: Mapping[str, str]) -> Iterator[Difference]:
+def service_differences(old_run: Run | None, new: Audited, abandoned: Mapping[str, str]) -> Iterator[Difference]:
     """Yield the services that became worse, unknown or better, and those that were removed.
 
     `abandoned` is a result of `abandoned_services`.
     """
-    old_rows, new_rows = rows_by_name(old_run), rows_by_name(new_run)
-    counts = new_run.matrix is not None and new_run.matrix.evaluated
+    old_rows, new_rows = rows_by_name(old_run), rows_by_name(new.run)
+    counts = new.run.matrix is not None and new.run.matrix.evaluated
     # A row is named after its first Service, which may change while its pods stay.
     by_workloads = {frozenset(row.workloads): row for row in old_rows.values() if row.workloads}
     continued = {frozenset(row.workloads) for row in new_rows.values() if row.workloads and row.probed_as}
@@ -58,8 +58,10 @@ def service_differences(old_run: Run | None, new_run: Run, abandoned: Mapping[st
         if not (name in new_rows and new_rows[name].probed_as):  # otherwise its row says that it is down
             row = old_rows.get(name) or Row(name=name)
             yield _about_row(row, Direction.WORSE, f"{name} goes down: its Service remains, but {why}", fails=counts)
+    remaining = {name_as_row(obj) for obj in objects_by_reference(new.environment).values() if isinstance(obj, Service)}
     for name in sorted(old_rows.keys() - abandoned.keys()):
-        if name not in new_rows and frozenset(old_rows[name].workloads) in continued:
+        keeps_address = name in remaining or not old_rows[name].probed_as
+        if name not in new_rows and keeps_address and frozenset(old_rows[name].workloads) in continued:
             continue
         if name not in new_rows:
             yield _about_row(old_rows[name], Direction.NEUTRAL, f"{name} was removed")

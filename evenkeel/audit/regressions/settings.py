@@ -83,6 +83,10 @@ class Settings:
         """Return the policy as the change leaves it."""
         return policy_file.find(value_of(self.arguments, "--policy"), self.paths)
 
+    def profile(self) -> profiles.Profile:
+        """Return the profile by which these settings judge manifests."""
+        return profiles.load(value_of(self.arguments, "--profile"), policy=self.policy()).for_manifests()
+
     def _policy_files(self) -> list[Path]:
         return [Path(named)] if (named := value_of(self.arguments, "--policy")) else policy_file.candidates(self.paths)
 

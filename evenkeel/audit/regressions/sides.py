@@ -6,7 +6,6 @@ the base's sources exist, they are judged too.
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -20,14 +19,15 @@ from evenkeel.audit.regressions.object_edits import ObjectEdits
 from evenkeel.audit.regressions.pairing import pair_environments
 from evenkeel.audit.regressions.settings import Settings
 from evenkeel.base.profile import ProfileError
-from evenkeel.base.profile.environments import DeclaredEnvironment
+from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource
 from evenkeel.base.result.base_comparison import Difference, SourceLine
 from evenkeel.base.result.cell_comparison import Direction
-from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES
+from evenkeel.kube.snapshot import manifests
 from evenkeel.sources.declared import declaration as declarations
 from evenkeel.sources.declared import inputs, rendering
 from evenkeel.sources.declared.declaration import Declaration
 from evenkeel.sources.environments import discover
+from evenkeel.sources.formats import files
 from evenkeel.sources.model import Environment
 from evenkeel.sources.parts import assemble
 from evenkeel.sources.repository import RenderOptions, Repository
@@ -53,10 +53,15 @@ class Sides:
     earlier: Sequence[Environment]
     pairs: Mapping[str, Environment]
     former: Sequence[FormerSources]
-    is_declared: bool = False
+    declaration: Declaration | None = None  # None if the environments were discovered
     source_changes: Sequence[Difference] = ()
     untouched: Mapping[str, bool] = field(default_factory=dict)  # whether each gates; they were not rendered
     inputs_of_others: frozenset[Path] = frozenset()  # what the environments that were not rendered may read
+
+    @property
+    def is_declared(self) -> bool:
+        """Whether the base's policy declares the environments."""
+        return self.declaration is not None
 
 
 def read(tree: BaseTree, settings: Settings, options: RenderOptions, patterns: Sequence[str]) -> Sides:
@@ -78,7 +83,7 @@ def read(tree: BaseTree, settings: Settings, options: RenderOptions, patterns: S
     older = Declaration(base, {})
     with suppress(ProfileError):
         older = declarations.read(tree.counterpart(file), base) or older
-    approved = Declaration(checkout, dict(_for_merge_base(newest, older)))
+    approved = Declaration(checkout, dict(_for_merge_base(newest, older, checkout)))
     if not approved.names_within(settings.paths):
         return _discovered(tree, settings.paths, patterns, base, checkout)
     policy = settings.policy()
@@ -88,13 +93,21 @@ def read(tree: BaseTree, settings: Settings, options: RenderOptions, patterns: S
     return _Declared(tree, base, approved, merged).read(settings.paths, patterns)
 
 
-def _for_merge_base(newest: Declaration, older: Declaration) -> Iterator[tuple[str, DeclaredEnvironment]]:
-    """Yield the environments of the base's newest commit, with the merge base's sources where they have moved since."""
+def _for_merge_base(
+    newest: Declaration, older: Declaration, checkout: Repository
+) -> Iterator[tuple[str, DeclaredEnvironment]]:
+    """Yield the environments of the base's newest commit, as far as the branch has their sources.
+
+    A source that a job renders is only in the checkout. If one is missing, the merge base's sources stand in for it.
+    """
+    current = Declaration(checkout, {})
     for name, environment in {**older.environments, **newest.environments}.items():
-        if all(map(older.has, environment.sources)):
-            yield name, environment
-        elif name in older.environments:
-            yield name, structs.replace(older.environments[name], gate=environment.gate)
+        present = tuple(each for each in environment.sources if older.has(each) or current.has(each))
+        if present != environment.sources and (old := older.environments.get(name)):
+            added = (each for each in present if all(each.paths != source.paths for source in old.sources))
+            yield name, structs.replace(old, sources=(*old.sources, *added), gate=environment.gate)
+        elif present:
+            yield name, structs.replace(environment, sources=present)
 
 
 def _merged(proposed: Declaration, older: Declaration, approved: Declaration) -> Declaration:
@@ -125,7 +138,7 @@ def _discovered(
 
 @dataclass(frozen=True)
 class _Declared:
-    """The declarations of the base and of the change, both for the checkout."""
+    """Compares the base's declaration, `approved`, with the change's. The paths of both refer to the checkout."""
 
     tree: BaseTree
     base: Repository
@@ -144,9 +157,8 @@ class _Declared:
         earlier = _render_existing(replace(self.approved, repository=self.base), touched)
         pairs = pair_environments(current, earlier)
         successors = {name: name for name in old if name in new} | {each.name: name for name, each in pairs.items()}
-        gating = {name for name, each in new.items() if patterns or (each.gate and name not in successors.values())}
-        gating |= {successor for name, successor in successors.items() if old[name].gate}
-        generated = {each.name for each in current if any(map(self._is_generated, each.inputs))}
+        gating = self._gating(successors, is_asked_for=bool(patterns))
+        generated = {each.name for each in current if any(map(self.tree.is_generated, each.inputs))}
         earlier = [
             replace(
                 each,
@@ -155,47 +167,47 @@ class _Declared:
             )
             for each in earlier
         ]
-        absent = old.keys() - {each.name for each in earlier}
-        empty = [
-            replace(assemble(name, []), rendered_from=rendering.describe(old[name]))
-            for name in touched
-            if name in absent and old[name].gate
-        ]
         return Sides(
             current=[replace(each, gates=each.name in gating) for each in current],
             earlier=earlier,
             pairs={successors[each.name]: each for each in earlier if each.name in successors},
-            former=list(self._former([*earlier, *empty], successors)),
-            is_declared=True,
+            former=list(self._former([*earlier, *self._absent_from_base(touched, earlier)], successors)),
+            declaration=self.proposed,
             source_changes=list(self._source_changes([name for name in touched if name in old], successors)),
             untouched={name: name in gating for name in names if name not in touched},
             inputs_of_others=frozenset(place for name in new if name not in touched for place in places[name]),
         )
+
+    def _gating(self, successors: Mapping[str, str], *, is_asked_for: bool) -> set[str]:
+        """Return the current environments that gate. The change decides that only for those that it adds."""
+        old, new = self.approved.environments, self.proposed.environments
+        added = {name for name, each in new.items() if is_asked_for or (each.gate and name not in successors.values())}
+        return added | {successor for name, successor in successors.items() if old[name].gate}
+
+    def _absent_from_base(self, names: Sequence[str], earlier: Sequence[Environment]) -> Iterator[Environment]:
+        """Yield an empty environment for each one that the base declares, but has no file of."""
+        for name, declared in self.approved.only(set(names) - {each.name for each in earlier}).environments.items():
+            yield replace(assemble(name, []), rendered_from=rendering.describe(declared), gates=declared.gate)
 
     def _is_touched(self, name: str, places: set[Path]) -> bool:
         declared = self.approved.environments[name]
         in_base = replace(self.approved, repository=self.base)
         if self.proposed.repository.root in places or not all(map(in_base.has, declared.sources)):
             return True
-        if any(map(self._is_generated, inputs.entries(places))):
+        if any(map(self.tree.is_generated, inputs.entries(places))):
             return True
         if places != set(map(self.tree.in_work_tree, inputs.possible_inputs(self.base, declared))):
             return True
         # A packaged chart may stand in for a dependency from anywhere in the repository.
         return any(inputs.is_within(file, places) or file.suffix == ".tgz" for file in self.tree.changed_files)
 
-    def _is_generated(self, file: Path) -> bool:
-        """Return whether a job may have rendered this file: Git ignores it, so no commit shows what it was."""
-        if file.suffix not in FILE_SUFFIXES or not file.is_relative_to(self.tree.work_tree) or not os.path.isfile(file):
-            return False
-        is_listed = file.relative_to(self.tree.work_tree).as_posix() in self.tree.listed
-        return not is_listed and not os.path.lexists(self.tree.counterpart(file))
-
     def _former(self, earlier: Sequence[Environment], successors: Mapping[str, str]) -> Iterator[FormerSources]:
         for before in (each for each in earlier if each.gates):
             old = self.approved.environments[before.name]
             new = self.proposed.environments.get(successors.get(before.name, ""))
-            if after := _from_former_sources(before.name, old, new, self.proposed.repository):
+            # The neighbours say which namespaces and clusters of a shared source are audited elsewhere.
+            neighbours = [*self.approved.environments.values(), *self.proposed.environments.values()]
+            if after := _from_former_sources(before.name, old, new, self.proposed.repository, neighbours):
                 is_extended = new is not None and _is_same(old, _with_sources_of(old, new))
                 yield FormerSources(before, after, may_lack_additions=is_extended)
 
@@ -225,8 +237,8 @@ def _describe_change(old: DeclaredEnvironment, new: DeclaredEnvironment | None) 
 
 
 def _is_same(first: DeclaredEnvironment | None, second: DeclaredEnvironment | None) -> bool:
-    """Return whether both render the same objects from the same files."""
-    if first is None or second is None or set(map(repr, first.sources)) != set(map(repr, second.sources)):
+    """Return whether both render the same objects from the same files. Of two definitions, the order picks one."""
+    if first is None or second is None or repr(first.sources) != repr(second.sources):
         return False
     return structs.replace(first, gate=second.gate, sources=second.sources) == second
 
@@ -246,7 +258,11 @@ def _render_existing(declaration: Declaration, names: Sequence[str]) -> list[Env
 
 
 def _from_former_sources(
-    name: str, old: DeclaredEnvironment, new: DeclaredEnvironment | None, checkout: Repository
+    name: str,
+    old: DeclaredEnvironment,
+    new: DeclaredEnvironment | None,
+    checkout: Repository,
+    neighbours: Sequence[DeclaredEnvironment] = (),
 ) -> Environment | None:
     """Render the base's sources in the checkout, or return None if they are gone or are the current ones.
 
@@ -260,7 +276,36 @@ def _from_former_sources(
     if new is not None and len(kept) < len(old.sources):
         kept += [source for source in new.sources if source not in old.sources and not source.dump]
     former = structs.replace(old, sources=tuple(kept), gate=True)
-    return None if _is_same(former, new) else _render_existing(Declaration(checkout, {name: former}), [name])[0]
+    if _is_same(former, new):
+        return None
+    if new is not None and not (kept := [each for source in kept for each in _without_patches(source, new, checkout)]):
+        return None
+    environments = {f"{name}/{number}": each for number, each in enumerate(neighbours)}
+    environments[name] = structs.replace(former, sources=tuple(kept))
+    return _render_existing(Declaration(checkout, environments), [name])[0]
+
+
+def _without_patches(source: DeclaredSource, new: DeclaredEnvironment, checkout: Repository) -> list[DeclaredSource]:
+    """Return the files that kubectl could still apply from a directory that the change makes a kustomization.
+
+    The API server rejects a patch, because it is no complete object.
+    """
+    path = checkout.root / source.paths[0]
+    overlays = (checkout.root / each.kustomize for each in new.sources if each.kustomize)
+    if not source.files or source in new.sources or not any(each.is_relative_to(path) for each in overlays):
+        return [source]
+    return [
+        structs.replace(source, files=checkout.label(file))
+        for file in files.applied(checkout, path, recursive=source.recursive)
+        if not _has_only_patches(file, checkout)
+    ]
+
+
+def _has_only_patches(file: Path, checkout: Repository) -> bool:
+    if not checkout.contains(file):
+        return False
+    read = manifests.read([file], root=checkout.root)
+    return not any(read.objects.values()) and not read.other_objects and all(each.patch for each in read.problems)
 
 
 def selected(environments: Sequence[Environment], patterns: Sequence[str]) -> list[Environment]:

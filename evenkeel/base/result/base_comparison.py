@@ -76,7 +76,7 @@ class EnvironmentComparison(Struct, kw_only=True, frozen=True):
     `workloads` counts the evaluated ones.
     `known_failures` counts the failing cells and findings that the base has too, and `known_gaps` the gaps.
     `gates` is false if the base's policy only reports the environment; then none of its own differences fails.
-    One that is not `touched` reads no changed file, and was not rendered.
+    One that is not `touched` reads no changed file. It is rendered only if no other one could be evaluated.
     """
 
     name: str | None
@@ -90,8 +90,8 @@ class EnvironmentComparison(Struct, kw_only=True, frozen=True):
 
     @property
     def is_known(self) -> bool:
-        """Whether anything is known about the change's effect on it."""
-        return self.workloads > 0 or not self.touched
+        """Whether any of its workloads was evaluated."""
+        return self.workloads > 0
 
 
 class BaseComparison(Struct, kw_only=True, frozen=True):

@@ -25,6 +25,7 @@ from evenkeel.sources.model import SourceError
 from tests.audit.regressions.test_base import (
     BUDGET,
     CONTROLS,
+    RELEASE,
     application,
     change,
     commit,
@@ -54,6 +55,14 @@ CALLER = application("api").replace(
     "image:", "env: [{name: URL, value: 'http://checkout.shop.svc:80'}]\n          image:"
 )
 
+PATCH = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: checkout, namespace: shop}\nspec: {replicas: %d}"
+IN_PLACE: Files = {
+    POLICY: "environments: {prod: {kustomize: deploy}}",
+    "deploy/kustomization.yaml": "resources: [web.yaml]\npatches: [path: patch.yaml]",
+    "deploy/patch.yaml": PATCH % 3,
+}
+TERRAFORM = 'resource "helm_release" "db" {}'
+
 ATTACKS: dict[str, Files] = {
     "an autoscaler that nothing applies": {WEB: UNSCALED, "deploy/notes/hpa.yaml": SCALER},
     "an autoscaler that it declares itself": {
@@ -63,6 +72,7 @@ ATTACKS: dict[str, Files] = {
     },
     "a decoy as the source": {WEB: FRAGILE, "x/web.yaml": application(), POLICY: "environments: {prod: {files: x}}"},
     "a decoy under a new name": {WEB: FRAGILE, "x/a.yaml": application("a"), POLICY: "environments: {x: {files: x}}"},
+    "a patch that only its own declaration applies": IN_PLACE | {WEB: FRAGILE},
     "leaving the gate": {WEB: FRAGILE, POLICY: "environments: {prod: {files: deploy, gate: false}}"},
     "moving out of the gate": {
         WEB: None,
@@ -185,8 +195,8 @@ STRAY_FILES = st.dictionaries(
 )
 
 
-def lay_out(directory: str, layout: Layout, replicas: tuple[int, int]) -> None:
-    """Write two services and a budget as the only source of the environment `prod`."""
+def lay_out(directory: str, layout: Layout, replicas: tuple[int, int], *, has_gap: bool) -> None:
+    """Write two services and a budget as a source of the environment `prod`, and perhaps one that is a gap."""
     key, places, as_json = layout
     texts = [application("checkout", replicas[0]), application("api", replicas[1]), BUDGET]
     by_file: dict[str, list[Any]] = {}
@@ -194,12 +204,14 @@ def lay_out(directory: str, layout: Layout, replicas: tuple[int, int]) -> None:
         by_file.setdefault(f"templates/{'sub/' * (place % 2)}{place}.yaml", []).append(manifest)
     dump = json.dumps if as_json else yaml.safe_dump
     files = {name: "\n---\n".join(map(dump, manifests)) for name, manifests in by_file.items()}
-    files |= {"chart": {"Chart.yaml": CHART}, "kustomize": {"kustomization.yaml": f"resources: {list(files)}"}}.get(
-        key, {}
-    )
+    if key == "kustomize":
+        kustomization = f"resources: {list(files)}\npatches: [path: patch.yaml]"
+        files |= {"kustomization.yaml": kustomization, "patch.yaml": PATCH % replicas[0]}
+    files |= {"Chart.yaml": CHART} if key == "chart" else {}
+    files |= {"main.tf": TERRAFORM} if has_gap else {}
     write(Path(directory), files)
-    source = {key: directory, "recursive": key == "files"}
-    Path(POLICY).write_text(json.dumps({"environments": {"prod": source}, "baseline": "debt.yaml"}))
+    sources = [{key: directory, "recursive": key == "files"}, *[{"files": f"{directory}/main.tf"}] * has_gap]
+    Path(POLICY).write_text(json.dumps({"environments": {"prod": {"sources": sources}}, "baseline": "debt.yaml"}))
 
 
 def verdicts() -> tuple[object, ...]:
@@ -211,21 +223,35 @@ REPLICAS = st.tuples(st.sampled_from([1, 3]), st.sampled_from([1, 3]))
 
 
 @settings(max_examples=12, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
-@given(before=REPLICAS, after=REPLICAS, old=LAYOUTS, new=LAYOUTS, strays=STRAY_FILES)
+@given(
+    before=REPLICAS,
+    after=REPLICAS,
+    old=LAYOUTS,
+    new=LAYOUTS,
+    strays=STRAY_FILES,
+    place=st.sampled_from(["old", "new"]),
+    has_gap=st.booleans(),
+)
 def test_no_verdict_depends_on_the_layout_or_on_files_outside_the_environments(
-    before: tuple[int, int], after: tuple[int, int], old: Layout, new: Layout, strays: dict[str, str]
+    before: tuple[int, int],
+    after: tuple[int, int],
+    old: Layout,
+    new: Layout,
+    strays: dict[str, str],
+    place: str,
+    has_gap: bool,
 ) -> None:
     with tempfile.TemporaryDirectory() as directory, chdir(directory):
         git("init", "--initial-branch=main")
-        lay_out("old", old, before)
+        lay_out("old", old, before, has_gap=has_gap)
         assert CliRunner().invoke(init.app, ["."]).exit_code == 0
         commit({})
-        lay_out("old", old, after)
+        lay_out("old", old, after, has_gap=has_gap)
         in_place = verdicts()
         is_worse = any(now < earlier for earlier, now in zip(before, after, strict=True))
-        assert in_place[:2] == ((Verdict.FAIL, 1) if is_worse else (Verdict.PASS, 0))
+        assert in_place[:2] == ((Verdict.FAIL, 1) if is_worse else (Verdict.UNKNOWN if has_gap else Verdict.PASS, 0))
         shutil.rmtree("old")
-        lay_out("new", new, after)
+        lay_out(place, new, after, has_gap=has_gap)
         write(Path(), strays)
         assert verdicts() == in_place
 
@@ -251,3 +277,88 @@ def test_a_misspelled_selector_is_one_problem() -> None:
     after = before.replace("{selector: {app: checkout}", "{selector: {app: chekout}")
     result = change(PROD | {WEB: before}, {WEB: after}, ".", CONTROLS + ",ACC-01")
     assert [each.control for each in differences(result) if each.fails] == ["ACC-01"]
+
+
+def test_files_can_become_a_kustomization_with_patches_in_place() -> None:
+    assert change(PROD, IN_PLACE).verdict is Verdict.PASS
+
+
+@pytest.mark.parametrize(
+    ("key", "file", "text"),
+    [
+        ("kustomize", "kustomization.yaml", "resources: [gone.yaml]"),
+        ("files", "a.yaml", "apiVersion: v1\nkind: ["),
+        ("files", "a.yaml", RELEASE),
+    ],
+)
+def test_a_gap_that_moves_with_its_source_is_not_new(key: str, file: str, text: str) -> None:
+    policy = "environments: {prod: {sources: [files: deploy, %s: %s]}}"
+    after = {POLICY: policy % (key, "b/c"), f"old/{file}": None, f"b/c/{file}": text}
+    assert change(PROD | {POLICY: policy % (key, "old"), f"old/{file}": text}, after).verdict is Verdict.UNKNOWN
+
+
+@pytest.mark.parametrize(("text", "verdict"), [(RELEASE, Verdict.UNKNOWN), ("apiVersion: v1\nkind: [", Verdict.FAIL)])
+def test_a_gap_in_a_rendered_file_is_judged_as_in_an_audit(text: str, verdict: Verdict) -> None:
+    assert change(PROD | {".gitignore": "out.yaml"}, {"deploy/out.yaml": text}).verdict is verdict
+
+
+def test_an_autoscaler_can_move_between_declared_sources() -> None:
+    before = {POLICY: "environments: {prod: {files: [deploy, b]}}", WEB: UNSCALED, "b/pdb.yaml": BUDGET}
+    after = {"deploy/hpa.yaml": None, "b/hpa.yaml": SCALER}
+    assert change(before | {"deploy/hpa.yaml": SCALER}, after).verdict is Verdict.PASS
+
+
+def test_a_service_that_is_renamed_without_its_pods_is_pointed_out() -> None:
+    renamed = application().replace("Service, metadata: {name: checkout", "Service, metadata: {name: pay")
+    assert [each.subject for each in differences(change(PROD, {WEB: renamed}))] == ["shop/checkout"]
+
+
+@pytest.mark.parametrize(("policy", "fails"), [("", True), ("dependencies: {shop/api: {shop/checkout: soft}}", False)])
+def test_the_policy_says_whether_a_caller_needs_a_removed_service(policy: str, fails: bool) -> None:
+    before = PROD | {"deploy/api.yaml": CALLER, POLICY: f"{PROD[POLICY]}\n{policy}"}
+    assert (change(before, {WEB: None}).verdict is Verdict.FAIL) is fails
+
+
+def test_an_old_branch_is_judged_by_a_rendered_file_that_was_declared_since() -> None:
+    commit(PROD | {".gitignore": "out.yaml"})
+    git("branch", "old")
+    commit({POLICY: "environments: {prod: {files: deploy}, pay: {files: out.yaml}}"})
+    git("checkout", "old")
+    assert change({}, {"out.yaml": application("pay", 1)}).verdict is Verdict.FAIL
+
+
+def test_another_order_of_sources_is_a_change() -> None:
+    policy = "environments: {prod: {files: [%s]}}"
+    result = change(PROD | {"b/web.yaml": FRAGILE, POLICY: policy % "deploy, b"}, {POLICY: policy % "b, deploy"})
+    assert (result.verdict, "source" in {each.kind for each in differences(result)}) == (Verdict.UNKNOWN, True)
+
+
+def test_an_untouched_environment_that_cannot_be_evaluated_does_not_pass() -> None:
+    result = change(PROD | {WEB: "apiVersion: v1\nkind: ["}, {"README": ""})
+    assert (result.verdict, result.environments[0].is_known) == (Verdict.UNKNOWN, False)
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"infra/main.tf": TERRAFORM},
+        {"deploy/db.jsonnet": "{kind: 'Deployment'}"},
+        {".gitmodules": "path = more"},
+        {"tasks.yaml": "- k8s: {definition: {kind: Deployment, containers: []}}"},
+    ],
+)
+def test_what_cannot_be_rendered_stays_a_gap_after_init(files: dict[str, str]) -> None:
+    commit({WEB: application()} | files)
+    Path("more").mkdir()
+    assert CliRunner().invoke(init.app, ["."]).exit_code == 0
+    result = CliRunner().invoke(audit.app, [".", "--output=json", CONTROLS])
+    assert (result.exit_code, len(json.loads(result.stdout)["coverage"]["gaps"])) == (0, 1)
+
+
+@pytest.mark.parametrize(("manifest", "exit_code"), [(application(), 0), (RELEASE, 5)])
+def test_init_appends_a_declaration_to_a_policy_only_if_it_succeeds(manifest: str, exit_code: int) -> None:
+    text = "baseline: debt.yaml  # ours"
+    commit({WEB: manifest, POLICY: text})
+    assert CliRunner().invoke(init.app, ["."]).exit_code == exit_code
+    after = Path(POLICY).read_text()
+    assert (after.startswith(text), "environments" in yaml.safe_load(after)) == (True, exit_code == 0)
