@@ -38,6 +38,7 @@ nav:
       - how-to/install.md
       - how-to/audit-a-repository.md
       - how-to/environments.md
+      - how-to/test-on-kind.md
       - how-to/audit-a-cluster.md
       - how-to/upgrade.md
       - how-to/policy.md

@@ -260,9 +260,10 @@ def _read_waivers(opened: Input) -> Waivers:
     if environment is not None and not environment.has_debt:
         recorded = msgspec.structs.replace(recorded, findings=(), services=())
     base = environment.base if environment is not None else None
+    name = environment.name if environment is not None else next(iter(opened.options.environment), "")
     return Waivers(
         [*profile.waivers, *of_provider],
-        baseline.Debt(recorded, environment.name if environment is not None else "", waiving.today()),
+        baseline.Debt(recorded, name, waiving.today()),
         annotations=profile.annotation_waivers,
         approved_annotations=None if base is None else waiving.annotations_by_object(base),
     )

@@ -80,10 +80,12 @@ def propose_single_pods(snapshot: Snapshot, profile: Profile) -> list[Proposal]:
     """
     try:
         workloads, graph = _workloads_and_graph(snapshot, profile)
+        reasons = {each: _single_pod_reason(each, snapshot) for each in workloads if each.effective_replicas == 1}
+        others = {each.key for each in workloads if not reasons.get(each)}  # a selector matches every kind of that name
         proposals = {
             Proposal("/".join(workload.key), reason, _is_exposed(workload, graph))
-            for workload in workloads
-            if workload.effective_replicas == 1 and (reason := _single_pod_reason(workload, snapshot))
+            for workload, reason in reasons.items()
+            if workload.key not in others
         }
     except Unreadable:
         return []

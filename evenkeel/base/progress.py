@@ -44,7 +44,14 @@ def reporting_to(write: Callable[[str], None]) -> Iterator[None]:
             if latest and time.monotonic() - written >= HEARTBEAT_S:
                 show(latest)
 
-    token = _listener.set(show)
+    def show_everywhere(message: str) -> None:
+        if message != latest:  # the heartbeat repeats it often enough
+            show(message)
+        if outer is not None:  # a command hides the output of the pytest session that it runs
+            outer(message)
+
+    outer = _listener.get()
+    token = _listener.set(show_everywhere)
     try:
         yield
     finally:

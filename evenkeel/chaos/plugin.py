@@ -31,6 +31,7 @@ def settings_from_options(cluster: Cluster, config: pytest.Config) -> Settings:
 
     option = get_session(config).option
     options = {name: option(name) for name in option_names() & OPTIONS.keys()}
+    options["environment"] = next(iter(option("environment")), "")
     return from_options(options | {"start_directory": config.invocation_params.dir}).for_cluster(cluster)
 
 

@@ -49,7 +49,7 @@ def execute(service: str, settings: Settings, command: str, *, probe_pods: bool,
     """Observe while `command` runs. Write the report, and return the exit code."""
     if service and settings.namespace and "/" not in service:
         service = f"{settings.namespace}/{service}"
-    scope = Scope(service=service) if service else Scope(namespace=settings.namespace)
+    scope = Scope(service=service) if service else Scope(namespaces=[settings.namespace])
     with exit_on_error(UsageError, ClusterError, ValueError):
         plan, snapshot = during.plan(settings, scope, probe_pods=probe_pods)
     with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):

@@ -40,6 +40,8 @@ from evenkeel.sources.naming import WHOLE_INPUT
 from evenkeel.sources.proposals import ReportOnlyProposal, leaving_a_service, propose_report_only
 from evenkeel.sources.root import open_repository
 
+POLICY_CONTROL = "LCM-25"
+
 
 @dataclass
 class Subject:
@@ -127,7 +129,7 @@ class Subject:
 
 def _require_service(audits: Sequence[baseline_runs.Audit]) -> None:
     """End the command if the environments that gate have no evaluated service, so that no audit could pass."""
-    gating = [each for each in audits if each.run.cluster.gates]
+    gating = [each for each in audits if each.run.cluster.gates] or audits
     if all(each.is_unevaluated for each in gating):
         exit_with_error(f"{_describe_unevaluated(gating)}; `evenkeel audit` shows why", EXIT_NOTHING_EVALUATED)
 
@@ -170,11 +172,13 @@ def initialize(subject: Subject) -> list[str]:
             audits = subject.audit(baseline_path)
         _require_service(audits)
         warnings += _undeclared_gaps(subject.environments, audits) if draft is not None or extended else []
-        audits = [each for each in audits if each.run.cluster.gates]
+        # An environment that is only reported has debt too: it gates in a run with --environment.
         debt = baseline_runs.record(audits, today() + timedelta(days=DEBT_DAYS))
         _write(baseline_path, baseline.render(debt))
     broken_tests = {each.id for audit in audits for each in audit.run.controls if each.layer == TESTS_LAYER}
     warnings += [f"{name} fails, and a test is no debt; fix it" for name in sorted(broken_tests)]
+    if any(each.control == POLICY_CONTROL for each in debt.findings):
+        warnings.append(f"{policy} names something that no environment has; remove it ({POLICY_CONTROL} lists it)")
     of_existing = f"Added `environments` to {policy}. They are guesses: review them." if extended else f"Kept {policy}."
     command = shlex.join(["evenkeel", "audit", *subject.source.manifests, *subject.selection])
     return [

@@ -91,7 +91,7 @@ def prove(
             qualified = f"{settings.namespace}/{service}" if settings.namespace and "/" not in service else service
             scope = Scope(service=qualified, columns=columns)
         else:
-            scope = Scope(namespace=settings.namespace, columns=columns)
+            scope = Scope(namespaces=[settings.namespace], columns=columns)
             settings = with_widest_access(settings, scope)
     with experiment_session(settings, allowed=not dry_run):
         plan_run = PlanRun(scope, settings, seconds)

@@ -28,6 +28,7 @@ from evenkeel.report.plan import describe_action
 from evenkeel.report.wording import count
 from evenkeel.report.writer import RunWriter
 
+INTERRUPTED = "interrupted; the report has what was measured until then"
 WRITE_HINT = "; the report could not be written"
 
 
@@ -47,9 +48,15 @@ def execute(plan_run: PlanRun) -> int:
     with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
         writer = recording.start_run(plan_run.estimates.snapshot, plan_run.settings)
     plan_run.settings = replace(plan_run.settings, run_directory=str(writer.directory))
+    return _conclude(plan_run, writer, *measure(plan_run, writer))
+
+
+def measure(plan_run: PlanRun, writer: RunWriter) -> tuple[int, str]:
+    """Run the faults, add their results to a run that has no others yet, and return the exit code with its reason."""
 
     def save_result(fault: PlannedFault) -> None:
-        _record_dependencies(plan_run, fault)
+        if not plan_run.settings.environment:  # stand-ins on kind say nothing about the declared dependencies
+            _record_dependencies(plan_run, fault)
         with exit_on_error(OSError, hint=WRITE_HINT):
             _add_results(writer, plan_run, plan_run.untested("the run has not got to it"))
             writer.save()
@@ -68,11 +75,16 @@ def execute(plan_run: PlanRun) -> int:
     except ENDING_ERRORS as error:
         stop_reason = f"the run ended early: {error}"
         writer.run.problems.append(stop_reason)
-    return _conclude(plan_run, writer, plan_run.untested(stop_reason), interrupted=interrupted)
+    with exit_on_error(OSError, hint=WRITE_HINT):
+        planned = _add_results(writer, plan_run, plan_run.untested(stop_reason))
+    scope = plan_run.scope
+    problems = [*writer.run.problems, *plan_run.problems]
+    return exit_status(planned, writer.run.experiments, problems, named=bool(scope.columns), interrupted=interrupted)
 
 
 def _namespace_prefix(plan_run: PlanRun) -> str:
-    return f"{plan_run.scope.home_namespace}/"
+    first, *others = plan_run.scope.home_namespaces
+    return "" if others else f"{first}/"
 
 
 def _gap_lines(plan_run: PlanRun) -> str:
@@ -109,26 +121,23 @@ def _add_results(writer: RunWriter, plan_run: PlanRun, untested: list[Untested])
     writer.run.experiments = findings.experiments
     writer.run.matrix = findings.with_measurements(plan_run.estimates.matrix)
     writer.run.plan = planned
-    for weakness in planned.weaknesses:
+    for weakness in sorted(planned.weaknesses, key=lambda each: not each.accepted_by):  # they may share a file
         file = Path(plan_run.settings.run_directory, weakness.test_file)
         private_files.make_directory(file.parent)
         private_files.write(file, weakness.test.encode())
     return planned
 
 
-def _conclude(plan_run: PlanRun, writer: RunWriter, untested: list[Untested], *, interrupted: bool) -> int:
+def _conclude(plan_run: PlanRun, writer: RunWriter, code: int, reason: str) -> int:
     findings, settings = plan_run.findings, plan_run.settings
     with exit_on_error(OSError, hint=WRITE_HINT):
-        planned = _add_results(writer, plan_run, untested)
-        named, problems = bool(plan_run.scope.columns), [*writer.run.problems, *plan_run.problems]
-        code, reason = exit_status(planned, findings.experiments, problems, named=named, interrupted=interrupted)
-        writer.finish(model.State.INTERRUPTED if interrupted else model.State.FINISHED, code)
+        writer.finish(model.State.INTERRUPTED if code == EXIT_INTERRUPTED else model.State.FINISHED, code)
     if plan_run.scope.service:
         _echo(prove_text.service_summary(findings.cells))
     _echo(prove_text.summary(writer.run, _namespace_prefix(plan_run)) + "\n")
     for problem in writer.run.problems:
         _echo(f"WARNING: {problem}")
-    if planned.weaknesses:
+    if findings.weaknesses:
         tests = relative_path(str(Path(settings.run_directory, reproducers.FOLDER)))
         typer.echo(f"Tests that fail until the fix:\n  {reproducers.pytest_command(settings, tests)}")
     if findings.calls and settings.dependencies_path.exists():
@@ -162,7 +171,7 @@ def exit_status(
     verdicts = [*(each.verdict for each in results), *(each.verdict for each in planned.tested)]
     code = exit_code_for(verdicts, evaluated=not omission, interrupted=interrupted)
     reasons = {
-        EXIT_INTERRUPTED: "interrupted; the report has what was measured until then",
+        EXIT_INTERRUPTED: INTERRUPTED,
         EXIT_FAILED: "; ".join(dict.fromkeys(failures)),
         EXIT_NOTHING_EVALUATED: omission,
     }

@@ -2,35 +2,37 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Sequence
-from contextlib import nullcontext, redirect_stdout
-from io import StringIO
+from contextlib import nullcontext
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, Any
 
-import pytest
 import typer
 
-from evenkeel import plugin
 from evenkeel.audit import suites
 from evenkeel.base.result.verdict import EXIT_FAILED
 from evenkeel.chaos.safety import interrupt
-from evenkeel.cli import audit_output, options, suite_runner
-from evenkeel.cli.custom_suites import CustomSuitesCheck
+from evenkeel.cli import audit_output, environments, options, run_session
+from evenkeel.cli.disruption import to_seconds
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
+from evenkeel.cli.prove import NAMESPACE_TIME
 from evenkeel.cli.report_paths import run_directory
-from evenkeel.cli.run_progress import Progress
 from evenkeel.kube import clusters
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
-from evenkeel.report import recorder
 
 app = typer.Typer()
 
+REPOSITORY_OPTIONS: options.OptionGroup = environments.OPTIONS | {
+    "environment": options.option(
+        list[str], [], "Install this declared environment into a new kind cluster, and test it.", metavar="NAME"
+    )
+}
+
 
 @app.command()
-@options.with_options(options.EVALUATION_OPTIONS | options.OBSERVATION_OPTIONS | options.APP, "suite_args")
+@options.with_options(options.EVALUATION_OPTIONS | options.OBSERVATION_OPTIONS | options.APP, "suite_values", dict)
+@options.with_options(REPOSITORY_OPTIONS, "reader", environments.EnvironmentReader)
 def run(
     cluster: options.Cluster = "",
     kubeconfig: options.Kubeconfig = None,
@@ -43,21 +45,50 @@ def run(
     keep: Annotated[bool, typer.Option("--keep", help="Keep the cluster running if this command started it.")] = False,
     show_all: options.ShowAll = False,
     run_dir: options.RunDir = None,
+    time_limit: Annotated[
+        str,
+        typer.Option(
+            "--time",
+            metavar="DURATION",
+            help=f"With --environment, the time for faults beyond one node and one control-plane node; "
+            f"default: {NAMESPACE_TIME}.",
+        ),
+    ] = "",
     *,
-    suite_args: list[str],
+    reader: environments.EnvironmentReader,
+    suite_values: dict[str, Any],
 ) -> None:
     """Run the whole suite on a cluster: the audit and, if permitted, faults and load tests.
 
     The lab (--cluster lab, the default without a kubeconfig) is started if needed and stopped afterwards.
 
-    Exit codes: 0 nothing failed, 1 a control failed, 4 invalid input, 5 nothing to evaluate.
+    With --cluster kind --environment NAME, it installs that environment into a new cluster, and tests it instead.
+
+    Exit codes: 0 nothing failed, 1 something failed, 4 invalid input, 5 nothing to evaluate, or not started.
     """
+    cluster_args = options.to_arguments(
+        kubeconfig=kubeconfig, context=context, namespace=namespace, owner=owners, complete=complete
+    )
+    if reader.environment:
+        from evenkeel.cli import environment_run
+
+        _check_for_environment(cluster, cluster_args, allowed=suite_values["allow_disruption"])
+        request = environment_run.Request(
+            reader=reader,
+            values=suite_values,
+            seconds=to_seconds(time_limit or NAMESPACE_TIME, "--time"),
+            custom_suites=custom_suites or (),
+            keep=keep,
+            show_all=show_all,
+            run_dir=run_dir,
+        )
+        raise typer.Exit(environment_run.execute(request))
+    if reader.has_options or time_limit:
+        exit_with_error("--time and the options for rendering need --environment NAME")
     with exit_on_error(ValueError):
         cluster = clusters.select(cluster, kubeconfig, context, fallback="lab")
     provider = clusters.provider(cluster)
-    suite_args += options.to_arguments(
-        cluster=cluster, kubeconfig=kubeconfig, context=context, namespace=namespace, owner=owners, complete=complete
-    )
+    suite_args = [*options.to_arguments(cluster=cluster, **suite_values), *cluster_args]
     lifecycle = provider.provision(timings, keep, print_stderr) if provider.provision is not None else nullcontext("")
     try:
         with interrupt.graceful_shutdown(), lifecycle as active_timings:
@@ -70,29 +101,26 @@ def run(
     raise typer.Exit(code)
 
 
+def _check_for_environment(cluster: str, cluster_args: Sequence[str], *, allowed: bool) -> None:
+    if cluster != "kind":
+        exit_with_error("--environment installs only into a cluster that it creates; add --cluster kind")
+    for argument in cluster_args:
+        exit_with_error(f"--environment tests all of a new cluster; leave out {argument.partition('=')[0]}")
+    if not allowed:
+        exit_with_error("--environment runs the application and disrupts it; permit that with --allow-disruption")
+
+
 def _run_suites(suite_args: Sequence[str], custom_suites: Sequence[Path] = (), *, show_all: bool = False) -> int:
-    """Run pytest on the suites, print the progress and the summary instead of its output, and return its exit code."""
-    progress = Progress(sys.stdout)
-    folders = [str(folder.absolute()) for folder in custom_suites]
-    arguments = [
-        *suite_runner.conftest_options(folders),
-        "--no-summary",
-        "-pno:cacheprovider",
-        *(f"-p{part}" for part in plugin.PARTS),
-    ]
+    """Run pytest on the suites, print the summary, and return its exit code."""
     disruptive_suites = suites.DISRUPTIVE_SUITES if "--allow-disruption" in suite_args else ()
-    with redirect_stdout(StringIO()) as of_pytest:
-        layers = (*suites.READ_ONLY_SUITES, *disruptive_suites, *folders)
-        code = suite_runner.run_suites(progress, [*arguments, *suite_args], layers, [CustomSuitesCheck(custom_suites)])
-    if code == pytest.ExitCode.INTERNAL_ERROR:
-        sys.stderr.write(of_pytest.getvalue())
-    recorded = recorder.get_recorder(progress.config) if progress.config is not None else None
-    if recorded is not None and recorded.writer.directory is not None:
-        summary = audit_output.summary([recorded.run], show_all=show_all, all_command="The report")
+    session = run_session.run(suite_args, (*suites.READ_ONLY_SUITES, *disruptive_suites), custom_suites)
+    progress, writer = session.progress, session.writer
+    if writer is not None and writer.directory is not None:
+        summary = audit_output.summary([writer.run], show_all=show_all, all_command="The report")
         separator = "\n" if progress.has_printed else ""
-        typer.echo(f"{separator}{summary} Report: {recorded.writer.report_path}")
-        for error in (*recorded.run.problems, *recorded.writer.errors):
+        typer.echo(f"{separator}{summary} Report: {writer.report_path}")
+        for error in (*writer.run.problems, *writer.errors):
             print_stderr(f"ERROR: {error}")
     if progress.interruption:
         print_stderr(f"{progress.interruption}; the report has what was evaluated until then")
-    return code
+    return session.exit_code

@@ -49,7 +49,7 @@ def describe_declaration(runs: Sequence[Run]) -> str:
         return outside and f"In no environment, so not audited: {outside}."
     is_guess = cluster.provider == "manifests" and cluster.rendered_from and not cluster.name.endswith(_SINGLE_INPUTS)
     sentences = [
-        "No environment is declared, so what runs together was guessed from the layout." if is_guess else "",
+        "No environment is declared for this, so what runs together was guessed." if is_guess else "",
         outside and f"A dump is read only if it is named: {outside}.",
     ]
     return " ".join(filter(None, sentences))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Sequence
 
-from evenkeel.base.result.model import TESTS_LAYER, Run, State, Verdict
+from evenkeel.base.result.model import ENVIRONMENT_LAYER, TESTS_LAYER, Run, State, Verdict
 from evenkeel.report import environments, wording
 from evenkeel.report.environments import rows_of
 
@@ -26,7 +26,9 @@ def describe(runs: Sequence[Run]) -> str:
         map(environments.has_evaluated_services, runs)
     ):
         return ""
-    if unknown := [control for control in wording.failed_or_unknown(run) if control.layer != TESTS_LAYER]:
+    if unknown := [
+        control for control in wording.failed_or_unknown(run) if control.layer not in (TESTS_LAYER, ENVIRONMENT_LAYER)
+    ]:
         return f"`evenkeel explain {unknown[0].id}` says what it needs."
     if run.cluster.part:
         return ""  # the other steps are about the whole input

@@ -52,7 +52,7 @@ class SubjectResult(Struct, frozen=True, kw_only=True):
 def extract(run: Run) -> list[SubjectResult]:
     """Return the data points of a run, in order. Of several points for one subject, the worst is kept."""
     by_subject: dict[Subject, SubjectResult] = {}
-    for point in (*_matrix_points(run), *_fault_points(run), *_control_points(run.controls)):
+    for point in (*_matrix_points(run), *_fault_points(run), *_weakness_points(run), *_control_points(run.controls)):
         previous = by_subject.get(point.subject)
         if previous is None or VERDICTS.index(point.verdict) < VERDICTS.index(previous.verdict):
             by_subject[point.subject] = point
@@ -119,6 +119,8 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
         yield SubjectResult(subject=Subject(Kind.FAULT, name), verdict=experiment.verdict, title=experiment.title)
         if not experiment.proof.proven:
             continue  # the measurements cannot be attributed to an unverified fault
+        if experiment.verdict is Verdict.WAIVED:
+            continue  # the length of an accepted outage is no regression
         for (kind, label), timing in comparison.timings(experiment, run).items():
             if timing.cut_short:
                 continue  # it shows when the fault was rolled back, not how long a recovery takes
@@ -128,6 +130,15 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
                 limits_s[subject] = timing.budget_s
     for subject, seconds in times.items():
         yield SubjectResult(subject=subject, verdict=Verdict.PASS, seconds=mean(seconds), budget_s=limits_s[subject])
+
+
+def _weakness_points(run: Run) -> Iterator[SubjectResult]:
+    for each in run.plan.weaknesses if run.plan is not None else ():
+        yield SubjectResult(
+            subject=Subject(Kind.FINDING, each.kind.value, f"{each.workload} {each.dependency}".strip()),
+            verdict=Verdict.WAIVED if each.accepted_by else Verdict.FAIL,
+            title=each.evidence,
+        )
 
 
 def _control_points(controls: Iterable[Control]) -> Iterator[SubjectResult]:

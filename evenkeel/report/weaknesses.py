@@ -63,7 +63,8 @@ class Weaknesses:
 
     def baseline_line(self, weakness: Weakness) -> str:
         """Return the line that accepts a weakness for as long as `evenkeel init` would."""
-        return baseline_line(weakness, parse_timestamp(self.run.started).date() + timedelta(days=DEBT_DAYS))
+        expires = parse_timestamp(self.run.started).date() + timedelta(days=DEBT_DAYS)
+        return baseline_line(weakness, expires, self.run.cluster.environment)
 
 
 def of_run(run: Run) -> Weaknesses:

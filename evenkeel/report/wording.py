@@ -11,6 +11,7 @@ from typing import Any
 from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.base.result.loads import Load, LoadMetric
 from evenkeel.base.result.model import (
+    ENVIRONMENT_LAYER,
     TESTS_LAYER,
     Control,
     Experiment,
@@ -40,6 +41,7 @@ LAYERS = {
     "lifecycle": "Application lifecycle",
     "recovery": "Recovery",
     "elasticity": "Elasticity",
+    ENVIRONMENT_LAYER: "Environment on kind",
     TESTS_LAYER: "pytest",
 }
 REPEATED = "repeated once, because the machine was starved"
@@ -258,6 +260,7 @@ def _describe_plan(run: Run, plan: PlanResult) -> str:
     doubts = [
         f"{count(len(plan.unconfirmed), 'suspected weakness')} not confirmed" if plan.unconfirmed else "",
         f"{count(left_out, 'test')} without a result" if left_out else "",
+        f"{count(run.summary.controls.unknown, 'control')} unknown" if run.summary.controls.unknown else "",
     ]
     doubt = ", ".join(filter(None, doubts))
     known = f" {count(accepted, 'known weakness')} accepted." if accepted else ""

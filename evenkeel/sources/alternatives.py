@@ -52,9 +52,9 @@ def _alternative(part: Part, label: str, labels: Mapping[str, str]) -> Part:
     return Part(
         part.repository,
         part.path,
-        Rendered(documents, list(part.rendered.gaps), part.rendered.inputs),
+        Rendered(documents, [gap for gap in part.rendered.gaps if gap.file not in excluded], part.rendered.inputs),
         decoded=[obj for obj in part.decoded if obj.file not in excluded],
-        problems=list(part.problems),
+        problems=[problem for problem in part.problems if problem.file not in excluded],
         label=label,
         plain=True,
     )

@@ -172,14 +172,11 @@ def _annotations(manifest: Manifest) -> Manifest:
     return annotations if isinstance(annotations, dict) else {}
 
 
-def _run(release: Release, chart: subcharts.AssembledChart, *, include_crds: bool) -> str:
+def command_line(release: Release, chart: subcharts.AssembledChart) -> tuple[list[str], dict[str, bytes]]:
+    """Return the last arguments of `helm template` or `helm install`, and the files that they refer to."""
     values_files = {f"values-{index}.json": sandbox.encode(values) for index, values in enumerate(release.values)}
     arguments = [
-        "template",
         f"--namespace={release.namespace or 'default'}",
-        f"--kube-version={capabilities.kubernetes_version(chart.kubernetes_versions)}",
-        f"--include-crds={str(include_crds).lower()}",
-        f"--api-versions={','.join(capabilities.API_VERSIONS)}",
         *(f"--values={name}" for name in values_files),
         *(f"--set={assignment}" for assignment in release.set_values),
         *(f"--set-string={assignment}" for assignment in release.set_string_values),
@@ -187,8 +184,24 @@ def _run(release: Release, chart: subcharts.AssembledChart, *, include_crds: boo
         release.name,
         "./chart",
     ]
+    return arguments, chart.files | values_files
+
+
+def given_values(release: Release) -> list[object]:
+    """Return the values that a release adds to its chart, as nested lists and mappings. Any of them may be secret."""
+    assignments = [*release.set_values, *release.set_string_values]
+    return [*release.values, *(re.split(r"[,{}=]", assignment.partition("=")[2]) for assignment in assignments)]
+
+
+def _run(release: Release, chart: subcharts.AssembledChart, *, include_crds: bool) -> str:
+    options = [
+        f"--kube-version={capabilities.kubernetes_version(chart.kubernetes_versions)}",
+        f"--include-crds={str(include_crds).lower()}",
+        f"--api-versions={','.join(capabilities.API_VERSIONS)}",
+    ]
+    arguments, files = command_line(release, chart)
     try:
-        return sandbox.render("helm", arguments, chart.files | values_files)
+        return sandbox.render("helm", ["template", *options, *arguments], files)
     except sandbox.ProgramError as error:
         raise _explain(error.stderr, release, chart) from None
 
@@ -200,9 +213,7 @@ def _explain(stderr: str, release: Release, chart: subcharts.AssembledChart) -> 
         dependency = chart.missing[0]  # the chart uses its named templates or default values
         return SourceError(f"it needs the chart {dependency.name}: {dependency.reason}")
     position = _TEMPLATE_POSITION.search(message)
-    assignments = [*release.set_values, *release.set_string_values]
-    assigned = [re.split(r"[,{}=]", assignment.partition("=")[2]) for assignment in assignments]
-    confidential = [release.values, assigned, list(redaction.likely_secrets(_defaults(chart)))]
+    confidential = [given_values(release), list(redaction.likely_secrets(_defaults(chart)))]
     cause = redaction.one_line(_BEFORE_CAUSE.split(message)[-1], confidential)
     place = f" at {position[0]}" if position and position[0] not in cause else ""
     return TemplateError(f"helm failed{place}: {cause}", _missing_value(message, confidential))

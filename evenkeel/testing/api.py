@@ -437,22 +437,28 @@ class Chaos:
         _, definition = runner.find_experiment(self._located(fault))
         return evaluation.available_targets(definition, self._settings.open_cluster(), expect)
 
-    def load_test(self, name: str, *, variant: str = "", rates: tuple[float, float] | None = None) -> LoadOutcome:
+    def load_test(
+        self, name: str, *, variant: str = "", rates: tuple[float, float] | None = None, app: str | None = None
+    ) -> LoadOutcome:
         """Run one of Evenkeel's load tests, which deploys a service, sends Locust's traffic to it, and removes it.
 
         In a control, each missed objective becomes a finding. Any other test fails unless the verdict is `pass`.
 
         Args:
             name: A name from `evenkeel explain load`.
-            variant: One of its variants. The variant `own` of `autoscaling` loads `--app` at `--app-url` instead.
+            variant: One of its variants. The variant `own` of `autoscaling` loads `app` at `--app-url` instead. On a
+                cluster that Evenkeel has created, `probes` loads it with a GET request from the policy.
             rates: For `autoscaling`, the requests a second outside the peak and during it.
+            app: For those two, the Deployment as NAMESPACE/NAME. The default is that of `--app`.
 
         Raises:
             NotApplicable: In a control, the cluster lacks something that the load test needs.
         """
         __tracebackhide__ = True
         self._before_fault()
-        return load_outcome.run(self._request, name, variant, rates, self._settings)
+        return load_outcome.run(
+            self._request, name, variant, rates, self._settings_with(app=app) if app else self._settings
+        )
 
     def _survived(self, fault: str, target: str, settings: Settings) -> Outcome:
         __tracebackhide__ = True

@@ -14,6 +14,7 @@ from evenkeel.base.result.model import Verdict
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import catalogue, runner
 from evenkeel.chaos.load.evaluation import explain, result_text
+from evenkeel.chaos.load.scenario import PROBES_VARIANT
 from evenkeel.chaos.load.traffic import Rates
 from evenkeel.testing import controls
 from evenkeel.testing.running_test import Request
@@ -65,10 +66,13 @@ def run(request: Request, name: str, variant: str, rates: Rates | None, settings
 def _evaluate(result: Load, figures: list[LoadMetric], expect: Expect) -> None:
     if result.verdict == Verdict.NOT_APPLICABLE:
         expect.not_applicable(result.reason)
+    if result.verdict == Verdict.UNKNOWN and result.variant == PROBES_VARIANT:  # other services may follow
+        expect.uncertain(result.target, result.reason, result.reason_code)
+        return
     if result.verdict == Verdict.UNKNOWN:
         expect.unknown(f"{result.name}: {result.reason}", result.reason_code)
     for figure in figures:
-        subject = f"Load test {result.name}, {figure.name}"
+        subject = f"Load test {result.target if result.variant == PROBES_VARIANT else result.name}, {figure.name}"
         if figure.budget is None:
             expect.note(explain(figure))
         elif figure.verdict == Verdict.UNKNOWN:

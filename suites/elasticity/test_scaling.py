@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.testing import Chaos, Expect, NotApplicable, control
+from evenkeel.testing import Chaos, Expect, NotApplicable, Workloads, control
 
 BASE_RATE = 1  # CPU-heavy requests a second, before and after the peak
 PEAK_RATE = 10
@@ -145,3 +145,28 @@ def test_unschedulable_pods_trigger_a_new_node(chaos: Chaos) -> None:
     """
     growth = chaos.load_test("node-scaling")
     growth.expect_within_objectives("nodes-added", "pod-ready")
+
+
+@control(
+    "ELA-13",
+    "The application's own autoscalers follow its load, without losing a request",
+    severity="high",
+    reason="Whether an autoscaler helps depends on the program: on what a request costs, and on how its pods start "
+    "and stop.",
+    remedy="Set CPU requests on every container, and limits well above the autoscaler's target. Let a pod become Ready "
+    "only when it can serve, and keep serving for some seconds after SIGTERM.",
+    set="complete",
+)
+def test_own_autoscalers_follow_the_load(chaos: Chaos, workloads: Workloads, expect: Expect) -> None:
+    """`evenkeel run --environment` runs this control. For each Deployment with an autoscaler on CPU, Locust sends the
+    first GET request of the policy's `probes`, more and more often until the CPU target is exceeded. The objectives are
+    those of ELA-01 and ELA-02. The control applies only on a cluster that Evenkeel has created.
+    """
+    for workload in (each for each in workloads.replicated_nonzero() if each.autoscaler is not None):
+        try:
+            app = f"{workload.kind.lower()}/{workload.namespace}/{workload.name}"
+            surge = chaos.load_test("autoscaling", variant="probes", app=app)
+        except NotApplicable as reason:
+            expect.note(f"{workload.reference}: {reason}")
+        else:
+            surge.expect_within_objectives("decision", "enough-pods", "shrunk")

@@ -52,7 +52,7 @@ def test_every_call_of_the_store_is_observed_and_no_other(lab: Lab, tmp_path: Pa
         run_directory=str(tmp_path),
     )
     with installed_system(lab, "store"):
-        traffic = Traffic(settings, estimation.estimate(settings, Scope(namespace="store")).application)
+        traffic = Traffic(settings, estimation.estimate(settings, Scope(namespaces=["store"])).application)
         try:
             traffic.start()
             observations = observe_cluster(settings)

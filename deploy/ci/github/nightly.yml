@@ -1,7 +1,6 @@
-# Copy to .github/workflows/. Every night your manifests run on a kind cluster of three control-plane nodes and three
-# workers, with metrics-server and Prometheus. It is audited; a pod, a node and a control-plane node are killed under
-# requests; Locust drives a HorizontalPodAutoscaler; and the results are compared with those of earlier nights.
-# The repository's evenkeel.yaml applies, with its baseline (`evenkeel init`).
+# Copy to .github/workflows/. Every night, an environment of your evenkeel.yaml is audited, installed on a highly
+# available kind cluster, and tested with faults and load. A weakness in the baseline keeps the night green. A new one
+# turns it red, and so does anything that can't start.
 name: Nightly high-availability test
 on:
   schedule: [{cron: "17 2 * * *"}]
@@ -9,35 +8,30 @@ on:
 permissions: {contents: read}
 concurrency: evenkeel-nightly
 env:
-  MANIFESTS: deploy/
-  APPLICATION: shop/cart # NAMESPACE/DEPLOYMENT whose requests are measured, and whose pod and node are killed
+  ENVIRONMENT: staging
   EVENKEEL_PACKAGE: "" # required, as Evenkeel is not on PyPI: the URL or path of its wheel or source archive
   EVENKEEL_RUNS: ${{ github.workspace }}/reports
 jobs:
   nightly:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
       - uses: actions/setup-python@v6
         with: {python-version: "3.13"}
       - run: pip install --quiet "${EVENKEEL_PACKAGE:?set it to the URL or path of a wheel or source archive of Evenkeel}"
+      - run: evenkeel --install-renderers
+      # Build your images here, under the names that the environment uses.
       - name: Fetch the earlier nights
         uses: actions/cache/restore@v5
         with: {path: reports, key: evenkeel-nights-, restore-keys: evenkeel-nights-}
-      - name: Create the cluster, and check that its control plane is highly available
-        run: evenkeel run --cluster=kind --keep --controls=SYS-01,SYS-02 --run-dir="$RUNNER_TEMP/new-cluster"
-      - name: Deploy
-        run: |
-          namespace="${APPLICATION%/*}"
-          kubectl create namespace "$namespace" --dry-run=client --output=yaml | kubectl apply --filename=-
-          kubectl apply --recursive --filename="$MANIFESTS"
-          kubectl --namespace="$namespace" rollout status "deployment/${APPLICATION#*/}" --timeout=5m
-      - name: Audit, inject faults, and send load
+      - name: Test the environment on kind
         id: run
-        # Add --suites=DIR for your own controls.
-        run: evenkeel run --cluster=kind --allow-disruption --app="$APPLICATION"
+        # Add --suites=DIR for your own tests, and --fetch for charts from other repositories.
+        run: |
+          rm -f "$EVENKEEL_RUNS/latest" # so that last night's report is never published as tonight's
+          evenkeel run --cluster=kind --environment="$ENVIRONMENT" --policy=evenkeel.yaml --allow-disruption
       - name: Compare with the earlier nights
         if: ${{ !cancelled() && steps.run.outcome != 'skipped' }}
         run: |

@@ -233,7 +233,19 @@ def _describe_change(old: DeclaredEnvironment, new: DeclaredEnvironment | None) 
     before, after = ({source.describe() for source in each.sources} for each in (old, new))
     clauses = {"now comes from": after - before, "no longer comes from": before - after}
     changes = [f"{verb} {'; '.join(sorted(sources))}" for verb, sources in clauses.items() if sources]
+    if keys := sorted({key for key, _ in _settings(old) ^ _settings(new)}):
+        changes.append(f"changes {', '.join(keys)}")
     return ", and ".join(changes) or "is rendered with other settings"
+
+
+def _settings(environment: DeclaredEnvironment) -> set[tuple[str, object]]:
+    """Return the values that the declaration itself adds to the files, each with a name that shows no secret."""
+    return {
+        (f"`{section}: {key}`", value)
+        for source in environment.sources
+        for section, values in (("set", source.set), ("substitute", source.substitute))
+        for key, value in values.items()
+    }
 
 
 def _is_same(first: DeclaredEnvironment | None, second: DeclaredEnvironment | None) -> bool:

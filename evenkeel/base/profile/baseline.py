@@ -21,6 +21,7 @@ from evenkeel.base.profile.reading import read_file
 from evenkeel.base.profile.section import Section
 from evenkeel.base.result.cell_comparison import Direction, compare
 from evenkeel.base.result.matrix import Cell, Effect
+from evenkeel.base.result.plan import Weakness
 
 FILE_NAME = "evenkeel-baseline.yaml"
 HEADER = """\
@@ -52,6 +53,7 @@ class FindingEntry(Entry, frozen=True):
     object: str
     field: str = ""
     count: Count = 1
+    max_outage_s: Mapping[str, float] = {}  # for `limit-exceeded`, the only scenarios that are accepted
 
     @property
     def key(self) -> tuple[str, str, str]:
@@ -129,6 +131,7 @@ class Debt:
         self.expired = [each for each in baseline.entries if each.environment == environment and not is_valid(each)]
         self.covers_unevaluated = any(map(is_valid, baseline.unevaluated))
         self._findings = {entry.key: entry for entry in baseline.findings if is_valid(entry)}
+        self._entries = list(filter(is_valid, baseline.findings))
         self._services = {entry.service: entry for entry in baseline.services if is_valid(entry)}
         self._files = {entry.file: entry for entry in baseline.unreadable if is_valid(entry)}
         self._seen: Counter[tuple[str, str, str]] = Counter()
@@ -139,6 +142,14 @@ class Debt:
         self._seen[key] += 1
         entry = self._findings.get(key)
         return entry if entry is not None and self._seen[key] <= entry.count else None
+
+    def covers_weakness(self, weakness: Weakness) -> bool:
+        """Return whether one entry accepts a weakness with all of its outages."""
+        key = weakness.kind.value, stable_name(weakness.workload), weakness.dependency
+        return any(
+            not limits or all(seconds <= limits.get(name, 0) for name, seconds in weakness.outages.items())
+            for limits in (entry.max_outage_s for entry in self._entries if entry.key == key)
+        )
 
     def for_cell(self, service: str, cell: Cell | None) -> ServiceEntry | None:
         """Return the entry that covers a cell of a service, or its being down now if `cell` is None."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 
 from msgspec.structs import fields, replace
 
@@ -40,7 +40,7 @@ class DeclaredSource(Section, frozen=True, omit_defaults=True):
     recursive: bool = False
     """Whether `files` includes subdirectories, as with `kubectl apply -R`."""
     release: str = ""
-    """The name of the Helm release. The default is that of the chart."""
+    """The name of the Helm release. The default is the name in Chart.yaml."""
     namespace: str = ""
     """The namespace of the objects that name none."""
     values: tuple[str, ...] = ()
@@ -83,18 +83,32 @@ class DeclaredSource(Section, frozen=True, omit_defaults=True):
 _SOURCE_KEYS = tuple(field.name for field in fields(DeclaredSource))
 
 
+class OnKind(Section, frozen=True, omit_defaults=True):
+    """What differs when `evenkeel run` installs an environment on kind. No audit reads this."""
+
+    values: tuple[str, ...] = ()
+    """Further values files for each of its charts."""
+    set: Mapping[str, str | int | bool] = {}
+    """Further values for each of its charts, as for `helm --set`."""
+    sources: tuple[DeclaredSource, ...] = ()
+    """What is installed instead of its own sources, such as an overlay for kind."""
+    prerequisites: tuple[DeclaredSource, ...] = ()
+    """What is installed first, in order: CRDs, operators, and stand-ins for Secrets and cloud services."""
+
+
 class DeclaredEnvironment(DeclaredSource, frozen=True):
     """What runs together in one cluster. It has the keys of one source, or a list of `sources`."""
 
     sources: tuple[DeclaredSource, ...] = ()
     destination: str = ""
-    """The cluster that its GitOps resources install into, unless that is the one that holds them."""
+    """The remote cluster that its Flux or Argo CD resources install into. The default is the cluster that runs them."""
     skip: tuple[str, ...] = ()
     """The GitOps resources of its sources that belong to another environment, such as `Application argocd/dev`."""
     namespaces: tuple[str, ...] = ()
     """Its namespaces, if environments share a cluster, as globs. One that begins with `!` excludes."""
     gate: bool = True
-    """Whether it decides the verdict and the exit code. Otherwise it is only reported."""
+    """Whether its failures fail an audit or a pull request. If false, they are only reported."""
+    kind: OnKind = OnKind()
 
     def __post_init__(self) -> None:
         if not self.sources:
@@ -103,20 +117,45 @@ class DeclaredEnvironment(DeclaredSource, frozen=True):
             raise ValueError(f"{self.given_keys[0]} can't be combined with sources; move it into one of them")
         elif len(self.sources) > 1 and any(source.dump for source in self.sources):
             raise ValueError("a dump must be the only source of its environment")
+        if (self.kind.values or self.kind.set) and not any(each.chart for each in self.sources_on_kind):
+            raise ValueError("kind.values and kind.set apply to charts; name an overlay or files under kind.sources")
+
+    @property
+    def sources_on_kind(self) -> list[DeclaredSource]:
+        """What is installed on kind after the prerequisites."""
+        kind = self.kind
+        return [
+            replace(each, values=(*each.values, *kind.values), set={**each.set, **kind.set}) if each.chart else each
+            for each in kind.sources or self._own_sources
+        ]
+
+    @property
+    def _own_sources(self) -> tuple[DeclaredSource, ...]:
+        return self.sources or (DeclaredSource(**{key: getattr(self, key) for key in _SOURCE_KEYS}),)
 
     def normalized(self, locate: Callable[[str], str] = str) -> DeclaredEnvironment:
         """Return it with a list of `sources` that each have one path, and with `locate` applied to all paths."""
         own_keys = (key for key in self.__struct_fields__ if key not in _SOURCE_KEYS)
         settings = {key: getattr(self, key) for key in own_keys}
-        return DeclaredEnvironment(**settings | {"sources": tuple(self._single_sources(locate))})
-
-    def _single_sources(self, locate: Callable[[str], str]) -> Iterator[DeclaredSource]:
-        for source in self.sources or [DeclaredSource(**{key: getattr(self, key) for key in _SOURCE_KEYS})]:
-            for path in source.paths:
-                yield replace(source, **{source.format: locate(path)}, values=tuple(map(locate, source.values)))
+        kind = replace(
+            self.kind,
+            values=tuple(map(locate, self.kind.values)),
+            sources=_with_one_path(self.kind.sources, locate),
+            prerequisites=_with_one_path(self.kind.prerequisites, locate),
+        )
+        kind = self.kind if kind == self.kind else kind  # only the default itself is omitted when this is written
+        return DeclaredEnvironment(**settings | {"sources": _with_one_path(self._own_sources, locate), "kind": kind})
 
     def has_namespace(self, name: str) -> bool:
         """Return whether `namespaces` leaves this one in."""
         excluded = [pattern[1:] for pattern in self.namespaces if pattern.startswith("!")]
         included = [pattern for pattern in self.namespaces if not pattern.startswith("!")]
         return matches_any_glob(name, included or ["*"]) and not matches_any_glob(name, excluded)
+
+
+def _with_one_path(sources: tuple[DeclaredSource, ...], locate: Callable[[str], str]) -> tuple[DeclaredSource, ...]:
+    return tuple(
+        replace(source, **{source.format: locate(path)}, values=tuple(map(locate, source.values)))
+        for source in sources
+        for path in source.paths
+    )

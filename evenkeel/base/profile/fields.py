@@ -623,9 +623,9 @@ class Profile(Section, frozen=True):
         without_zone = Tier(survive=tuple(scenario.label for scenario in Scenario if scenario is not Scenario.ZONE))
         return replace(self, scope=scope, tiers={**self.tiers, STANDARD_TIER: self.tier().with_defaults(without_zone)})
 
-    def for_namespace(self, namespace: str) -> Profile:
-        """Return the profile with exactly this namespace in scope, or unchanged if `namespace` is empty."""
-        return replace(self, scope=replace(self.scope, include=(namespace,), exclude=())) if namespace else self
+    def for_namespace(self, *names: str) -> Profile:
+        """Return the profile with exactly these namespaces in scope, or unchanged if none is named."""
+        return replace(self, scope=replace(self.scope, include=names, exclude=())) if any(names) else self
 
     def in_scope(self, namespace: str) -> bool:
         """Return whether the namespace's objects are checked as applications. Cluster-scoped objects ("") are."""

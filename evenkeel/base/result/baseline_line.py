@@ -3,17 +3,28 @@
 from __future__ import annotations
 
 from datetime import date
+from math import ceil
 
 import yaml
 
+from evenkeel.base.result.cell_comparison import DEFAULT_TOLERANCE
 from evenkeel.base.result.plan import Weakness
 
 DEBT_DAYS = 90
 """How long a new entry of the baseline is valid."""
+OUTAGE_JITTER_S = 10.0
+"""By how much the same outage varies between measurements: one default period of a probe."""
 
 
-def baseline_line(weakness: Weakness, expires: date) -> str:
+def baseline_line(weakness: Weakness, expires: date, environment: str = "") -> str:
     """Return the line to add below `findings:` in the baseline, indented like those that `evenkeel init` writes."""
-    entry = {"control": weakness.kind.value, "object": weakness.workload, "field": weakness.dependency}
-    values = {key: value for key, value in entry.items() if value or key != "field"} | {"expires": expires}
-    return f"  - {yaml.safe_dump(values, default_flow_style=True, sort_keys=False, width=float('inf')).strip()}"
+    optional = {
+        "field": weakness.dependency,
+        "max_outage_s": {
+            name: ceil(DEFAULT_TOLERANCE * each + OUTAGE_JITTER_S) for name, each in weakness.outages.items()
+        },
+        "environment": environment,
+    }
+    given = {key: value for key, value in optional.items() if value}
+    line = {"control": weakness.kind.value, "object": weakness.workload, **given, "expires": expires}
+    return f"  - {yaml.safe_dump(line, default_flow_style=True, sort_keys=False, width=float('inf')).strip()}"

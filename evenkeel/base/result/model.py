@@ -37,6 +37,8 @@ NEEDS_CLUSTER = "needs access beyond one namespace"
 """The words for `ReasonCode.NEEDS_CLUSTER`."""
 TESTS_LAYER = "tests"
 """The layer of a control that stands for a failed pytest test. Its id is the name of the test."""
+ENVIRONMENT_LAYER = "environment"
+"""The layer of the results that say whether an environment was installed on kind, and tested in full."""
 
 NO_OWNER = "(none)"
 """How what has no owner is shown, and selected with `--owner`. It is not a valid label value."""
@@ -194,7 +196,8 @@ class Control(Struct, kw_only=True, frozen=True):
         str,
         Meta(
             description="system, application, access, lifecycle, recovery or elasticity; `tests`: the entry is a "
-            "pytest test that failed or a file that could not be collected, and `id` is its name"
+            "pytest test that failed or a file that could not be collected, and `id` is its name; `environment`: "
+            "a step of `evenkeel run --environment`"
         ),
     ] = ""
     severity: Annotated[str, Meta(examples=["critical", "high", "medium", "low"])] = ""

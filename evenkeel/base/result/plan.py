@@ -104,6 +104,7 @@ class Weakness(Struct, frozen=True, omit_defaults=True):
     accepted_by: Annotated[str, Meta(description="a waiver or the baseline, if one accepts it")] = ""
     test_file: Annotated[str, Meta(description="the path of its test, relative to run.json")] = ""
     test: Annotated[str, Meta(description="the content of that file, which fails until the weakness is fixed")] = ""
+    outages: Annotated[dict[str, float], Meta(description="for `limit-exceeded`, the seconds in each scenario")] = {}
 
     @property
     def key(self) -> tuple[WeaknessKind, str, str]:

@@ -68,6 +68,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     locust_host: str = ""  # EVENKEEL_LOCUST_HOST: it may hold a password
     locust_users: int = 0  # EVENKEEL_LOCUST_USERS
     locust_spawn_rate: float = 0.0  # EVENKEEL_LOCUST_SPAWN_RATE: users a second
+    environment: str = ""  # the declared environment that the run has installed, if it has
     policy_traffic: bool = True  # the policy's locustfile and host apply; not in a test of another application
     must_survive: bool = False  # a test asserts it, so the applications have a limit in every tier and fault
     max_outage_s: float | None = None  # a test's limit for the applications' probes and Locust; None: the policy's
@@ -171,7 +172,7 @@ def _load_profile(
 def option_names() -> set[str]:
     """Return the names of the options that `from_options` accepts."""
     derived = {*_FIELDS_BY_OPTION.values(), "context_named_by_user", "policy_traffic", "must_survive", "max_outage_s"}
-    return set(Settings.__struct_fields__) - derived - {"on", "start_directory"} | set(_FIELDS_BY_OPTION)
+    return set(Settings.__struct_fields__) - derived - {"on", "start_directory", "environment"} | set(_FIELDS_BY_OPTION)
 
 
 def from_options(options: Mapping[str, Any]) -> Settings:

@@ -216,10 +216,10 @@ class LoadContext:
         self.wait(f"{workload} has {replicas} Ready pods", is_ready, within_s)
 
     def wait_until_serving(self, port_index: int = 0, within_s: float = 20.0, path: str = "/hostname") -> None:
-        """Wait until the NodePort URL returns status 200 ten times in a row."""
+        """Wait until the NodePort URL returns a status of 2xx ten times in a row."""
         pool = urllib3.PoolManager(retries=False, timeout=1.0)
         url = f"{self.node_port_url(port_index)}{path}"
-        self.wait(f"{url} responds", lambda: all(pool.request("GET", url).status == 200 for _ in range(10)), within_s)
+        self.wait(f"{url} responds", lambda: all(pool.request("GET", url).status < 300 for _ in range(10)), within_s)
 
     # Result ---------------------------------------------------------------------------------------------------------
 

@@ -30,7 +30,7 @@ from evenkeel.chaos.load.evaluation import Evaluation, verdict
 from evenkeel.chaos.load.load_block import ScenarioBlock
 from evenkeel.chaos.load.operations import LedgerError
 from evenkeel.chaos.load.recording import Recording
-from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, LoadScenario
+from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, PROBES_VARIANT, USER_VARIANTS, LoadScenario
 from evenkeel.chaos.load.series import to_series
 from evenkeel.chaos.load.traffic import Rates, TrafficError
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, UNKNOWN, timestamp
@@ -83,7 +83,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     variant = variant or next(iter(scenario.variants))
     if variant not in scenario.variants:
         raise UsageError(f"{scenario.name}: unknown variant {variant!r}; choose from {', '.join(scenario.variants)}")
-    if rates is not None and not scenario.accepts_rates:
+    if rates is not None and (variant == PROBES_VARIANT or not scenario.accepts_rates):
         raise UsageError(f"{scenario.name} chooses its own request rates; leave `rates` out")
     if rates is not None and not 0 < rates[0] < rates[1]:
         raise UsageError(f"{scenario.name}: rates={rates} has no peak; give a positive rate and then a higher one")
@@ -91,8 +91,8 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         raise UsageError(
             "a load test sends traffic to the cluster and changes its objects: permit it with --allow-disruption"
         )
-    own_service = variant == OWN_SERVICE_VARIANT
-    if own_service and not settings.app_url:
+    own_service = variant in USER_VARIANTS
+    if variant == OWN_SERVICE_VARIANT and not settings.app_url:
         raise UsageError(
             "to run a load test against your own service, give both --app-url URL and --app NAMESPACE/DEPLOYMENT"
         )
@@ -112,7 +112,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     traffic_preflight.check(settings)
     cpu_usage = [cluster.cpu_usage()]
     try:
-        if not (own_service or cluster.confined_to):  # the block refuses a confined run
+        if not (variant == OWN_SERVICE_VARIANT or cluster.confined_to):  # the block refuses a confined run
             node_port_url(cluster)
         with block.entered():
             context = _create_context(block.run, settings, variant)
@@ -193,7 +193,7 @@ def _create_context(run: ExperimentRun, settings: Settings, variant: str) -> Loa
     safety = run.active_session
     guarded = run.context.with_guard(safety.guard.check, run.monitor.change)
     context = LoadContext(guarded.cluster, guarded.rest, settings, run.profile, safety, namespace, variant, directory)
-    if variant != OWN_SERVICE_VARIANT:
+    if variant not in USER_VARIANTS:
         context.record_rollback(
             rollback(remove_namespace, f"remove namespace {namespace}", context.cluster, {"namespace": namespace})
         )

@@ -5,23 +5,38 @@ from __future__ import annotations
 import logging
 import time
 
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.monitoring import named_url, prometheus_for
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.sampler import Workload
 from evenkeel.kube.prometheus.client import PrometheusError
-from evenkeel.kube.prometheus.ready_pods import ready_pods
+from evenkeel.kube.prometheus.ready_pods import FAILURE_THRESHOLD, ready_pods
 from evenkeel.kube.prometheus.series import Series
 
 logger = logging.getLogger(__name__)
 
 LOOKBACK_S = 120.0  # before the peak, for a few scrapes of a Prometheus with usual intervals
+SCRAPE_LAG_S = 10.0
+MAX_SHUTDOWN_S = 120.0
 READY_BEFORE = "prometheus_ready_before"
 READY_AT_PEAK = "prometheus_ready_at_peak"
 READY_AFTER = "prometheus_ready_after"
 UNREACHABLE = "named_prometheus_unreachable"
 NOT_CONFIRMED = "no Prometheus with kube-state-metrics or the kubelets' probe metrics confirmed this"
+
+
+def wait_for_removed_pods(context: LoadContext, subject: Workload) -> None:
+    """Wait until Prometheus no longer counts a removed pod. It does so until the pod has missed several probes."""
+    samples = context.samplers[subject.deployment].samples
+    lag_s = SCRAPE_LAG_S + FAILURE_THRESHOLD * context.scaling.probe_delay_s
+
+    def are_forgotten() -> bool:
+        recent = [each for each in samples if each.at >= time.monotonic() - lag_s and not each.read_error]
+        return all(len(each.pods) <= (recent[-1].desired_replicas or 0) for each in recent)
+
+    wait_until(are_forgotten, lag_s + MAX_SHUTDOWN_S)
 
 
 def record(context: LoadContext, subject: Workload, peak_start: float) -> None:

@@ -28,12 +28,12 @@ PERIOD_S = 10.0
 NOT_SAMPLED = "connections on the nodes were not observed"
 
 
-def observe_cluster(settings: Settings, namespace: str = "") -> Observations:
+def observe_cluster(settings: Settings, *namespaces: str) -> Observations:
     """Return the observed dependencies of the cluster that `settings` select.
 
     If disruption is permitted and the nodes have a shell, their connections are sampled for `PERIOD_S` seconds.
     The run's Lease is then held until `runner.clean_up`. Otherwise this only reads. What was not observed is a gap,
-    unless it concerns only workloads outside `namespace`.
+    unless it concerns only workloads outside `namespaces`.
 
     Raises:
         ClusterError: The cluster can't be read.
@@ -51,7 +51,7 @@ def observe_cluster(settings: Settings, namespace: str = "") -> Observations:
         except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:
             gaps.append(f"{NOT_SAMPLED}: {error}")
     connect = partial(monitoring.prometheus_for, settings, profile, cluster)
-    observations = observe_dependencies(settings.read_snapshot(), connect, samples, namespace)
+    observations = observe_dependencies(settings.read_snapshot(), connect, samples, *namespaces)
     return replace(observations, gaps=[*gaps, *observations.gaps])
 
 

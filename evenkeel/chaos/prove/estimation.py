@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from evenkeel.base.profile import measurements
+from evenkeel.base.profile.acceptance import debt
 from evenkeel.base.result.dependencies import Edge, Observations
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.matrix import Matrix
@@ -55,12 +56,13 @@ def estimate(
     as_written = settings.read_snapshot()
     as_written = as_written.with_usage(peaks(as_written))
     snapshot = as_written if observations is None else as_written.with_observations(observations)
-    profile = settings.load_profile().for_namespace(scope.namespace)
+    profile = settings.load_profile().for_namespace(*scope.namespaces)
     today = datetime.datetime.now(datetime.UTC).date()
     entries = measurements.merge(profile.measured_dependencies, outcomes, today)
     profile = replace(profile, measured_dependencies=tuple(entries))
     matrix = estimate_matrix(snapshot, profile, scope.service)
-    application = survey(snapshot, profile, scope.rows(matrix), "" if scope.service else scope.namespace)
+    application = survey(snapshot, profile, scope.rows(matrix), *scope.namespaces)
+    application = dataclasses.replace(application, debt=debt(profile, settings.environment, today))
     owners = build_model(snapshot, profile).cluster.owners if matrix.rows else ()
     loads = {owner.reference: owner.load for owner in owners if owner.load is not None}
     if scope.service:

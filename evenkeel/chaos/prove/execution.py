@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import time
+from collections import Counter
 from collections.abc import Collection, Sequence
 from contextlib import ExitStack, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from math import inf
 
@@ -67,14 +68,14 @@ class Executor:
         Raises:
             ClusterError: The cluster can't be read, or the clients can't be started.
         """
-        traffic, rest = self.traffic, self.traffic.context.rest
+        traffic = self.traffic
         with ExitStack() as stack:
             traffic.keep_sending(application.nodes_of(fault))
             if fault.scenario is None:
                 stack.enter_context(traffic.with_locust())
             steady = self._baseline(application, long=long_baseline)
-            namespace = next(iter(application.services)).partition("/")[0]
-            kills = pod_lives.liveness_kills(rest, namespace)
+            application = replace(application, failing=frozenset(self.repairer.broken))
+            kills = self._liveness_kills(application)
             cpu_usage = [traffic.context.cluster.cpu_usage()]
             result, times, unused = self._inject(application, fault, settings, remaining_s)
             if times is None or self.repairer.was_interrupted():
@@ -95,7 +96,7 @@ class Executor:
                 pods=traffic.pods(),
                 noise=traffic.noise,
                 failing=traffic.failing() - self.repairer.broken,
-                liveness_kills=pod_lives.liveness_kills(rest, namespace) - kills,
+                liveness_kills=self._liveness_kills(application) - kills,
                 unused=unused,
                 cpu_wait=contention.cpu_wait_fraction if contention else 0.0,
             )
@@ -109,6 +110,10 @@ class Executor:
                 if not each.is_failing and len(trial.failures(each)) < control_group.MIN_BYSTANDER_FAILURES:
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
         return result, self.repairer.after(application, trial, is_overloaded=bool(overload))
+
+    def _liveness_kills(self, application: Application) -> Counter[str]:
+        namespaces = {name.partition("/")[0] for name in application.services}
+        return sum((pod_lives.liveness_kills(self.traffic.context.rest, each) for each in namespaces), Counter())
 
     def _baseline(self, application: Application, *, long: bool) -> set[str]:
         """Wait for an undisturbed application, and return the names of the clients whose calls succeed."""

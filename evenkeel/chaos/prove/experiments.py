@@ -85,6 +85,9 @@ def prepare(
     if needs_own_probes(planned, settings):
         names = dict.fromkeys([*hit, *(each.service for each in planned.subjects), *apps])
         probed = [apps[name] for name in names if apps[name].service or name in planned.targets]
+        if planned.hits_nodes:  # a service that fails already would leave all the others without a baseline
+            failing = [apps.get(name) for name in application.failing]
+            probed = [app for app in probed if app not in failing] or probed
         settings = replace(settings, app=tuple(probed[:MAX_PROBED_SERVICES]))
     else:
         settings = replace(settings, app=tuple(apps[name] for name in hit))

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result import model
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
-from evenkeel.base.result.matrix import Cell, Matrix, Row
+from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row
 from evenkeel.base.result.measurement import at_least_as_measured, measured_cell, worst_measurement
 from evenkeel.base.result.plan import Omission, PlanResult, Stage, Subject, Tested, Untested, Weakness, WeaknessKind
 from evenkeel.base.result.probe_summary import bare_reason
@@ -26,6 +26,7 @@ from evenkeel.report.plan import describe_weakness
 
 MAX_ATTEMPTS = 3  # faults that have a subject's target as their only one
 NOT_REPEATED = "it did not repeat"
+NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
 UNCLEAR = "an overloaded or shared fault showed failures, and there was no time to repeat it"
 _UNHEALTHY = {WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS}  # their back-off outlasts the fault
 _SAME_SYMPTOM = {WeaknessKind.READY_TOO_EARLY, WeaknessKind.CUT_AT_SHUTDOWN}
@@ -33,9 +34,10 @@ _SAME_SYMPTOM = {WeaknessKind.READY_TOO_EARLY, WeaknessKind.CUT_AT_SHUTDOWN}
 
 @dataclass
 class Findings:
-    """The results of a run so far. `complete` adds its test, and who accepts it, to a weakness that is confirmed."""
+    """The results of a run so far. `complete` adds its test to a weakness that is confirmed."""
 
     complete: Callable[[Application, Sighting], Weakness] = lambda _, sighting: sighting.weakness
+    accepted_by: Callable[[Application, Weakness], str] = lambda _, weakness: weakness.accepted_by
     cells: list[CellOutcome] = field(default_factory=list)
     calls: dict[Subject, DependencyOutcome] = field(default_factory=dict)
     tested: dict[Subject, Tested] = field(default_factory=dict)
@@ -48,6 +50,8 @@ class Findings:
     _unconfirmed: list[Weakness] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)
     _served: dict[tuple[str, str], str] = field(default_factory=dict)
+    _unsteady: set[str] = field(default_factory=set)  # services that have failed before a fault
+    _steady: set[str] = field(default_factory=set)  # and those that have responded
     _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
     _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))  # targets, by their shared fault
     _attempts: Counter[Subject] = field(default_factory=Counter)
@@ -111,6 +115,8 @@ class Findings:
         return replace(estimates, rows=rows, evaluated=False)  # only the tested cells decide the verdict
 
     def _final_cell(self, row: Row, estimate: Cell) -> Cell:
+        if estimate.effect is Effect.OK and row.name in self._unsteady - self._steady:
+            return replace(estimate, effect=Effect.UNKNOWN, reason=NEVER_RESPONDED)
         cell = self._measured_cells.get(Subject(row.name, estimate.scenario), estimate)
         return at_least_as_measured(row, cell, self._results)
 
@@ -122,10 +128,13 @@ class Findings:
             for subject in fault.subjects:
                 self._give_up(subject, bare_reason(result))
             return
+        self._unsteady.update(trial.unsteady)
+        self._steady.update(each.service for each in trial.requests)
         rows = [service.row for service in application.services.values()]
         outcomes = comparison.compare(rows, fault.subjects, result) if fault.scenario else []
         sightings = [*causes.diagnose(trial, application), *control_group.bystanders(trial, application)]
         sightings += limits.exceeded(application, trial, outcomes, sightings)
+        sightings = [self._with_acceptance(application, each) for each in sightings]
         is_news = result.verdict is FAIL or any(self._known(each.weakness) is None for each in sightings)
         if is_news and (overload := control_group.overload(trial, application)):
             self._discard(fault, result, f"the cluster was overloaded: {overload}")
@@ -145,16 +154,24 @@ class Findings:
         """Add what the latest fault has shown for the first time, so that its fault is repeated alone."""
         for sighting in sightings:
             sighting = _with_experiments(sighting, sighting.weakness.experiments or [len(self._results) - 1])
-            subject = sighting.subject
+            sighting, subject = self._with_acceptance(application, sighting), sighting.subject
             if known := self._known(sighting.weakness):
                 known.experiments.extend(sighting.weakness.experiments)
+                for scenario, seconds in sighting.weakness.outages.items():
+                    known.outages[scenario] = max(seconds, known.outages.get(scenario, 0.0))
             elif sighting.is_predicted and not sighting.rivals:
                 self._confirm(application, sighting)
+            elif sighting.weakness.accepted_by:
+                self._confirm(application, sighting)  # if it did not repeat, a known weakness would end in a doubt
             elif self._attempts[subject] < MAX_ATTEMPTS:
                 self.suspected.setdefault(subject, []).append(sighting)
                 self.alone.add(subject)
             else:
                 self._unconfirmed.append(replace(sighting.weakness, doubt="only the last repetition showed it"))
+
+    def _with_acceptance(self, application: Application, sighting: Sighting) -> Sighting:
+        weakness = replace(sighting.weakness, accepted_by=self.accepted_by(application, sighting.weakness))
+        return dataclasses.replace(sighting, weakness=weakness)
 
     def _confirm(self, application: Application, sighting: Sighting) -> None:
         self.weaknesses.append(self.complete(application, sighting))
@@ -164,8 +181,7 @@ class Findings:
             self.alone |= {each for each in application.subjects() if own_target(each).partition("=")[0] == service}
 
     def _known(self, weakness: Weakness) -> Weakness | None:
-        same = (each for each in self.weaknesses if _is_same(each, weakness))
-        return next((each for each in same if each.accepted_by != limits.WAIVED_CELL or weakness.accepted_by), None)
+        return next((each for each in self.weaknesses if _is_same(each, weakness)), None)
 
     def _conclude(
         self, application: Application, trial: Trial, subject: Subject, seen: list[Sighting], doubts: Sequence[str]
@@ -287,6 +303,8 @@ def _with_experiments(sighting: Sighting, indexes: Sequence[int]) -> Sighting:
 def _is_same(first: Weakness, second: Weakness) -> bool:
     """Return whether both are one weakness, also if only one of them shows the cause of its failed requests."""
     kinds = {first.kind, second.kind}
+    if kinds == {WeaknessKind.LIMIT_EXCEEDED} and bool(first.accepted_by) != bool(second.accepted_by):
+        return False  # an accepted outage does not excuse a longer one, or that of another scenario
     is_symptom_of_other = WeaknessKind.FAILED_REQUESTS in kinds and not kinds.isdisjoint(_SAME_SYMPTOM)
     return first.key == second.key or (is_symptom_of_other and first.service == second.service)
 

@@ -7,14 +7,13 @@ from math import inf
 
 from msgspec.structs import replace
 
+from evenkeel.base.result.baseline_line import OUTAGE_JITTER_S
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.trial import Sighting, Trial
-
-WAIVED_CELL = "the policy"  # it accepts one scenario's outage, and not that of another
 
 
 def exceeded(
@@ -35,14 +34,16 @@ def exceeded(
         evidence = f"{impact.share:.0%} of its requests fail for {impact.seconds:.1f} s if {condition}"
         evidence += f"; the limit is {limit_s:g} s"
         is_predicted = outcome.measurement.estimate.exceeds_limit
+        is_known = _is_in_baseline(application, outcome)
         suspects = application.suspects(fault, "" if fault.hits_nodes else name)
         for target in sorted(suspects):
             blamed = name if fault.hits_nodes else target
             if blamed != name and blamed in explained:
                 continue  # they call each other
-            weakness = _weakness(application, blamed, evidence if blamed == name else f"through {name}, {evidence}")
+            text = evidence if blamed == name else f"through {name}, {evidence}"
+            weakness = _weakness(application, blamed, text, {outcome.subject.column: impact.seconds})
             yield Sighting(
-                weakness=replace(weakness, accepted_by=WAIVED_CELL if is_predicted and outcome.cell.waived else ""),
+                weakness=replace(weakness, accepted_by="the baseline" if blamed == name and is_known else ""),
                 subject=outcome.subject if fault.hits_nodes else fault.subject_for(target, target),
                 requests=max(trial.of([name]), key=lambda each: len(trial.failures(each)), default=None),
                 rivals=suspects - {target},
@@ -60,11 +61,13 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
             if not explained.isdisjoint(affected := application.affected(fault, target)):
                 continue
             cells = [application.cell(Subject(name, scenario)) for name in affected]
-            limits = [inf if cell.allowed_s is None or cell.waived else cell.allowed_s for cell in cells if cell]
+            limits = [inf if cell.allowed_s is None else cell.allowed_s for cell in cells if cell]
             if outage_s > max(limit_s := max(limits, default=inf), outages.RESOLUTION_S):
                 evidence = f"{requests.name} fails for {outage_s:.1f} s if {scenario.traits.condition}"
                 yield Sighting(
-                    weakness=_weakness(application, target, f"{evidence}; the limit is {limit_s:g} s"),
+                    weakness=_weakness(
+                        application, target, f"{evidence}; the limit is {limit_s:g} s", {scenario.label: outage_s}
+                    ),
                     subject=fault.subject_for(target, target),
                     requests=requests,
                     rivals=application.suspects(fault, "") - {target},
@@ -72,5 +75,16 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                 )
 
 
-def _weakness(application: Application, service: str, evidence: str) -> Weakness:
-    return Weakness(WeaknessKind.LIMIT_EXCEEDED, service, "", evidence, application.services[service].row.workloads[0])
+def _is_in_baseline(application: Application, outcome: CellOutcome) -> bool:
+    """Return whether an audit has recorded this outage, also if it only thought it possible."""
+    assert outcome.measurement is not None
+    impact = outcome.measurement.impact
+    at_least_s = None if impact.cut_short else max(0.0, impact.seconds - OUTAGE_JITTER_S)
+    cell = replace(outcome.cell, effect=impact.effect, seconds=at_least_s, share=impact.share, allowed_s=None)
+    measured = replace(cell, possible=True, chain=[], blocked=False)
+    return application.debt.for_cell(outcome.subject.service, measured) is not None
+
+
+def _weakness(application: Application, service: str, evidence: str, seconds: dict[str, float]) -> Weakness:
+    workload = application.services[service].row.workloads[0]
+    return Weakness(WeaknessKind.LIMIT_EXCEEDED, service, "", evidence, workload, outages=seconds)

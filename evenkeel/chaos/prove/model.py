@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from evenkeel.base.profile.baseline import Debt
 from evenkeel.base.result.matrix import FAULT_KINDS, Cell, Row, Scenario
 from evenkeel.base.result.plan import Stage, Subject, Untested
 from evenkeel.chaos.context import application as workloads
@@ -99,6 +100,8 @@ class Application:
     control_planes: frozenset[str] = frozenset()
     detection_s: float = 0.0  # until a failed node is marked unreachable
     max_starts: int = MAX_TARGETS  # the most workloads that may start pods at once
+    failing: frozenset[str] = frozenset()  # the services whose requests fail without a fault
+    debt: Debt = field(default_factory=Debt, compare=False)  # the outages that the baseline accepts
 
     def subjects(self) -> list[Subject]:
         """Return each stage of each call, a pod kill and a rollout of each service, and the cells on nodes."""
@@ -219,6 +222,7 @@ class PlannedFault:
     outage_s: float = 0.0  # the longest estimated outage; infinite if one does not end by itself
     recovery_s: float = 0.0  # the estimated time for which it stays in place
     seconds: float = 0.0  # the estimated time from its preflight to its result
+    is_required: bool = False  # it is outside the time limit
 
     @property
     def aims(self) -> list[Aim]:

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import dataclasses
-import datetime
 import logging
 import time
 from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import partial
+from math import inf
 from textwrap import shorten
 
 from msgspec.structs import replace
 
+from evenkeel.audit.waivers import today
 from evenkeel.base import progress
 from evenkeel.base.profile.acceptance import accepted_by
 from evenkeel.base.result.dependencies import Observations
@@ -23,6 +24,7 @@ from evenkeel.chaos.clients.functions.journeys import JourneyError
 from evenkeel.chaos.clients.prober.prober import ProberError
 from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.clients.probes import user_probes
+from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
@@ -85,7 +87,7 @@ class PlanRun:
         deadline = time.monotonic() + seconds
         self.scope = scope
         self.settings = settings
-        self.findings = Findings(self._complete)
+        self.findings = Findings(self._complete, self._accepted_by)
         self.observations: Observations | None = None
         self.plan = Plan([], [])
         self._start_s: dict[str, float] = {}  # a pod that a fault has made unready seems to have started only then
@@ -95,7 +97,7 @@ class PlanRun:
         scope.check(self.estimates.application)
         self._check_probed_services()
         self._earlier = recording.earlier_results(self.estimates.snapshot, settings)
-        self._replanner = Replanner(settings, deadline, self._earlier)
+        self._replanner = Replanner(settings, deadline, self._earlier, scope.required)
         self._traffic = Traffic(settings, self.estimates.application)
         self._repairer = Repairer(settings, self._traffic, deadline)
         self._executor = Executor(self._traffic, self._repairer)
@@ -210,11 +212,10 @@ class PlanRun:
 
     def _check_probed_services(self) -> None:
         """Raise `ProbeError` if the profile probes a Service that does not exist. Every fault would be refused."""
-        namespace = self.scope.home_namespace
-        names = [service.name for service in self.estimates.snapshot.list_in_namespace(Service, namespace)]
         for key in self.settings.load_profile().probes:
-            if key.startswith(f"{namespace}/"):
-                user_probes.require_service(key, names)
+            if (namespace := key.partition("/")[0]) in self.scope.home_namespaces:
+                services = self.estimates.snapshot.list_in_namespace(Service, namespace)
+                user_probes.require_service(key, [service.name for service in services])
 
     def _estimate(self) -> estimation.Estimates:
         outcomes = list(self.findings.calls.values())
@@ -232,7 +233,7 @@ class PlanRun:
         """Add the dependencies that traffic shows. They also decide which services may share a fault."""
         if not self.scope.service:
             progress.report("observing which services call which")
-            self.observations = observe_cluster(settings, self.scope.namespace)
+            self.observations = observe_cluster(settings, *self.scope.namespaces)
             self.estimates = self._estimate()
 
     def _pending(self) -> Collection[Subject]:
@@ -249,7 +250,7 @@ class PlanRun:
             application,
             fault,
             offered.settings,
-            remaining_s=self._replanner.remaining_s,
+            remaining_s=inf if fault.is_required else self._replanner.remaining_s,
             long_baseline=any(each.is_faint for each in suspected),
             watch_s=max((each.watch_s for each in suspected), default=0.0),
         )
@@ -263,6 +264,8 @@ class PlanRun:
             self._late_damage.note(application, trial, len(results) - 1)
         is_typical = results[-1].verdict == PASS and not suspected
         self._replanner.learn_from(fault, time.monotonic() - started if is_typical else None)
+        if fault.is_required:
+            self._replanner.credit(fault, time.monotonic() - started)
         if trial is not None:
             logger.info("fault %d: processes waited for a CPU %.0f%% of the time", len(results), 100 * trial.cpu_wait)
         outcome = shorten(self._outcome(fault, results, known), REASON_WIDTH, placeholder=" …")
@@ -290,23 +293,25 @@ class PlanRun:
         omitted = [self.findings.unmeasured[each] for each in fault.subjects if each in self.findings.unmeasured]
         if omitted:
             return f"not tested: {omitted[0].subject}: {omitted[0].reason}"
-        outage_s = max((each.affected_s for each in results[-1].targets), default=0.0)
+        own = (each for each in results[-1].targets if each.kind in ("app", outages.KIND))
+        outage_s = max((each.affected_s for each in own), default=0.0)
         return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
 
     def _complete(self, application: Application, sighting: Sighting) -> Weakness:
         weakness = sighting.weakness
-        today = datetime.datetime.now(datetime.UTC).date()
-        labels = application.services[weakness.service].labels
         return replace(
             weakness,
             fault=describe_fault(sighting.subject),
-            accepted_by=weakness.accepted_by or accepted_by(self.settings.load_profile(), weakness, labels, today),
             test_file=reproducers.file_name(weakness),
             test=reproducers.source(application, sighting, self.settings),
         )
 
+    def _accepted_by(self, application: Application, weakness: Weakness) -> str:
+        labels, profile = application.services[weakness.service].labels, self.settings.load_profile()
+        return weakness.accepted_by or accepted_by(profile, weakness, labels, today(), self.settings.environment)
+
     def _reason_to_stop(self, result: Result) -> str:
-        if result.stop_reason and self.scope.namespace:
+        if result.stop_reason and self.scope.namespaces:
             return "a stop condition ended an earlier fault"
         results = self.findings.experiments
         if sum(each.injected is None for each in results[-MAX_FAULTS_IN_VAIN:]) == MAX_FAULTS_IN_VAIN:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from math import inf
 
 from evenkeel.base.result.plan import Omission, Subject, Tested, Untested
@@ -25,6 +25,8 @@ class Constraints:
     unavailable: Mapping[Kind, str] = field(default_factory=dict)  # why the cluster has no such fault
     alone: Collection[Subject] = ()  # these must not share a fault
     first: Collection[Subject] = ()
+    required: Collection[Kind] = ()  # a repetition of such a fault is outside the time limit
+    due: Collection[Kind] = ()  # and so is one fault of each of these
     slowdowns: Mapping[Kind, float] = field(default_factory=dict)  # measured over estimated duration
     results: Mapping[Subject, Tested] = field(default_factory=dict)  # of earlier runs, and not expired
 
@@ -38,15 +40,21 @@ def make_plan(application: Application, subjects: Iterable[Subject], constraints
         for fault in grouping.group(application, kind, of_kind, constraints.alone)
     ]
 
+    def is_repetition(fault: PlannedFault) -> bool:
+        return any(subject in constraints.first for subject in fault.subjects)
+
     def priority(fault: PlannedFault) -> tuple[bool, object, float]:
         most_urgent = min(urgency(application, subject, constraints.results) for subject in fault.subjects)
-        is_repetition = any(subject in constraints.first for subject in fault.subjects)
-        return not is_repetition, most_urgent, fault.seconds / len(fault.subjects)
+        return not is_repetition(fault), most_urgent, fault.seconds / len(fault.subjects)
 
     fitting = []
+    due = set(constraints.due)
     remaining_s = constraints.seconds
     for fault in sorted(faults, key=priority):
-        if fault.seconds <= remaining_s:
+        if fault.kind in due or (fault.kind in constraints.required and is_repetition(fault)):
+            fitting.append(replace(fault, is_required=True))
+            due.discard(fault.kind)
+        elif fault.seconds <= remaining_s:
             fitting.append(fault)
             remaining_s -= fault.seconds
         else:

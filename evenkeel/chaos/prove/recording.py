@@ -8,6 +8,7 @@ import msgspec
 
 from evenkeel.audit.header import profile_header
 from evenkeel.base.result import model
+from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Tested
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.kube.snapshot.snapshot import Snapshot
@@ -25,8 +26,11 @@ def earlier_results(snapshot: Snapshot, settings: Settings) -> list[Tested]:
         for header in runs.newest_headers(base)
         if header.plan is not None
         and (header.cluster.provider, header.cluster.name) == (cluster.provider, cluster.name)
+        and header.cluster.environment == settings.environment
         and header.started <= model.timestamp()
         for tested in header.plan.tested
+        # A new installation may have other code under the same image tag. These faults show most, and take least.
+        if not (settings.environment and tested.subject.scenario in (Scenario.ROLLOUT, Scenario.POD))
     ]
 
 

@@ -46,7 +46,8 @@ class Repairer:
         self.broken = {each.service for each in requests if each.is_failing} | (self.broken & self.traffic.unready())
 
     def note_end(self) -> None:
-        """Count as broken what fails at the end of the run."""
+        """Count as broken what keeps failing at the end of the run. A pod may just be starting."""
+        self.traffic.wait_until_steady(self.traffic.failing() - self.broken, CURE_TIMEOUT_S)
         self.broken = self.traffic.failing()
 
     def after(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:

@@ -18,10 +18,14 @@ from evenkeel.chaos.prove.urgency import current_results
 class Replanner:
     """Makes plans that end by `deadline` on the monotonic clock. `earlier` has the results of earlier runs."""
 
-    def __init__(self, settings: Settings, deadline: float, earlier: Sequence[Tested]) -> None:
+    def __init__(
+        self, settings: Settings, deadline: float, earlier: Sequence[Tested], required: Collection[Kind] = ()
+    ) -> None:
         self._settings = settings
         self._deadline = deadline
         self._earlier = earlier
+        self._required = required
+        self._due = set(required)
         self._refused: dict[Aim, tuple[Omission, str]] = {}
         self._unavailable: dict[Kind, str] = {}
         self._alone: set[Subject] = set()
@@ -55,6 +59,8 @@ class Replanner:
                 unavailable=self._unavailable,
                 alone=self._alone,
                 first=first,
+                required=self._required,
+                due=self._due,
                 slowdowns=self._slowdowns,
                 results=results,
             )
@@ -96,6 +102,11 @@ class Replanner:
     def separate(self, subjects: Iterable[Subject]) -> None:
         """Give each of `subjects` a fault of its own from now on."""
         self._alone.update(subjects)
+
+    def credit(self, fault: PlannedFault, seconds: float) -> None:
+        """Note that a required fault has run, and move the deadline by its `seconds`."""
+        self._due.discard(fault.kind)
+        self._deadline += seconds
 
     def learn_from(self, fault: PlannedFault, seconds: float | None) -> None:
         """Note that `fault` has run and may have moved pods. It took `seconds`; None if that was untypical."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
 from msgspec.structs import replace
@@ -21,21 +21,25 @@ NAMESPACED_COLUMNS = frozenset(scenario.label for scenario in Scenario if scenar
 
 @dataclass(frozen=True, kw_only=True)
 class Scope:
-    """Either one `service` (NAMESPACE/NAME) or all of a `namespace`. Without `columns`, all scenarios are tested."""
+    """Either one `service` (NAMESPACE/NAME) or all of some `namespaces`. Without `columns`, all scenarios are tested.
+
+    Each of the `required` scenarios gets one fault, and its repetitions, outside the time limit.
+    """
 
     service: str = ""
-    namespace: str = ""
+    namespaces: Sequence[str] = ()
     columns: Collection[str] = ()
+    required: Collection[Scenario] = ()
 
     @property
     def name(self) -> str:
-        """The service or the namespace."""
-        return self.service or self.namespace
+        """The service or the namespaces."""
+        return self.service or ", ".join(self.namespaces)
 
     @property
-    def home_namespace(self) -> str:
-        """The namespace, or that of the service."""
-        return self.name.partition("/")[0]
+    def home_namespaces(self) -> Sequence[str]:
+        """The namespaces, or that of the service."""
+        return self.namespaces or [self.service.partition("/")[0]]
 
     def rows(self, estimates: Matrix) -> list[Row]:
         """Return the rows under test. Raises `UsageError` if there is none."""
@@ -44,7 +48,7 @@ class Scope:
             choices = ", ".join(rows) or f"none ({estimates.reason})"
             raise UsageError(f"no service {self.service!r} in the failure matrix; choose from {choices}")
         if not rows:
-            raise UsageError(f"namespace {self.namespace} has nothing to test: {estimates.reason or 'no workload'}")
+            raise UsageError(f"namespace {self.name} has nothing to test: {estimates.reason or 'no workload'}")
         return [rows[self.service]] if self.service else list(rows.values())
 
     def subjects(self, application: Application) -> list[Subject]:
@@ -58,7 +62,7 @@ class Scope:
             reasons = (f"{name}: {service.unsupported_reason}" for name, service in application.services.items())
             raise UsageError(f"no fault can test {'; '.join(reasons)}")
         subjects = application.subjects()
-        choices = dict.fromkeys([*(each.column for each in subjects), *(["dependency"] if self.namespace else [])])
+        choices = dict.fromkeys([*(each.column for each in subjects), *(["dependency"] if self.namespaces else [])])
         aliases = {each.scenario.value for each in subjects if each.scenario is not None}
         for column in self.columns:
             if column not in choices and column not in aliases:

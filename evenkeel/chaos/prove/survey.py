@@ -25,10 +25,10 @@ STARTS_PER_CPU = 1.5
 MAX_STARTUP_S = 120.0  # a pod that was unready for a moment seems to have taken until then to start
 
 
-def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], namespace: str = "") -> Application:
-    """Return the application, without its calls: `rows` of the snapshot's matrix, and the DaemonSets of `namespace`."""
+def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespaces: str) -> Application:
+    """Return the application, without its calls: `rows` of the matrix, and the DaemonSets of `namespaces`."""
     cluster = build_model(snapshot, profile).cluster
-    rows = [*rows, *_daemon_rows(cluster.backends, namespace, {row.name for row in rows})]
+    rows = [*rows, *_daemon_rows(cluster.backends, namespaces, {row.name for row in rows})]
     backends = {name: backend for backend in cluster.backends if not backend.subset_of for name in _names(backend)}
     nodes = [] if cluster.unknown_nodes else list(cluster.state.nodes.values())
     # The pods may all land on one node. Those of kind, which share a machine, each report all of its CPUs.
@@ -47,10 +47,11 @@ def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], namespace:
     )
 
 
-def _daemon_rows(backends: Iterable[Backend], namespace: str, taken: Collection[str]) -> Iterator[Row]:
+def _daemon_rows(backends: Iterable[Backend], namespaces: Iterable[str], taken: Collection[str]) -> Iterator[Row]:
     """Yield a row without cells for each DaemonSet that no Service selects, because the matrix has none."""
+    prefixes = tuple(f"{DAEMON_SET} {name}/" for name in namespaces)
     for backend in (each for each in backends if each.pods and not each.services and row_name(each) not in taken):
-        if (reference := backend.workloads[0].reference).startswith(f"{DAEMON_SET} {namespace}/"):
+        if (reference := backend.workloads[0].reference).startswith(prefixes):
             yield Row(name=row_name(backend), workloads=[reference], probed_as="")
 
 

@@ -23,7 +23,7 @@ from evenkeel.report.history.stores import Store
 from evenkeel.report.points import SubjectResult
 from evenkeel.report.runs import NoRunError, decode_run
 
-SCHEMA_VERSION = 4  # an index with another version is rebuilt
+SCHEMA_VERSION = 5  # an index with another version is rebuilt
 LOCK_TIMEOUT_S = 60  # how long to wait for another process that writes the same index
 CREATE_TABLE = """create table run
     (file text primary key, stamp text, problem text, points blob, id text, started text, cluster text, provider text,

@@ -112,7 +112,9 @@ def _environment_notes(environments: list[EnvironmentComparison]) -> Iterator[st
         "Not touched": [str(each.name) for each in environments if not each.touched],
         "New environments": [str(new) for old, new in pairs if old is None and new != "."],
         "Removed environments": [str(old) for old, new in pairs if new is None],
-        "Renamed environments": [f"{old} → {new}" for old, new in pairs if old and new and old != new],
+        "Renamed environments, whose lines in the baseline need the new name": [
+            f"{old} → {new}" for old, new in pairs if old and new and old != new
+        ],
     }
     yield from (f"{title}: {join_truncated(names, 5)}" for title, names in notes.items() if names)
 

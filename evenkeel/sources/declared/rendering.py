@@ -60,6 +60,15 @@ def describe(environment: DeclaredEnvironment) -> str:
     return join_truncated([source.describe() for source in environment.sources], 2, "; ")
 
 
+def documents(declaration: Declaration, name: str) -> Rendered:
+    """Return the manifests of an environment that is no dump, and its gaps. It raises like `render`."""
+    chosen = declaration.only([name])
+    chosen.check()
+    renderer = _Renderer(declaration, chosen)
+    renderer.prepare(chosen.environments[name].sources)
+    return renderer.documents(chosen.environments[name])
+
+
 class _Renderer:
     """Renders each source and each cluster once, however many environments share it. Both are keyed by their `repr`."""
 
@@ -87,6 +96,14 @@ class _Renderer:
             declare=lambda: declared,
         )
 
+    def documents(self, declared: DeclaredEnvironment) -> Rendered:
+        clusters = self._installed(declared.sources, declared.skip)
+        gaps = self._destination_gaps(declared, clusters)
+        if (own := clusters.get(declared.destination)) is None:
+            return Rendered(gaps=gaps)
+        rendered = _within_namespaces(own, declared).rendered
+        return replace(rendered, gaps=[*rendered.gaps, *gaps])
+
     def _path(self, declared: DeclaredSource) -> Path:
         return self._repository.resolve(self._repository.root, declared.paths[0])
 
@@ -109,11 +126,10 @@ class _Renderer:
         gaps = [*self._destination_gaps(declared, clusters), *self._unclaimed(declared, clusters)]
         notes = Part(self._repository, parts[0].path, Rendered(gaps=gaps))
         own = clusters.get(declared.destination) or Part(self._repository, parts[0].path)
-        others = {each.namespace for each in own.workloads if not declared.has_namespace(each.namespace)}
         inputs = frozenset(path for part in clusters.values() for path in part.rendered.inputs)
         unrendered = frozenset(path for part in parts if part.is_unrendered_helmfile for path in part.rendered.inputs)
         unrendered -= {path for part in parts if not part.is_unrendered_helmfile for path in part.rendered.inputs}
-        environment = assemble(name, [own.without_namespaces(others), notes])
+        environment = assemble(name, [_within_namespaces(own, declared), notes])
         return replace(environment, inputs=inputs, read_paths=inputs - unrendered, unrendered_paths=unrendered)
 
     def _installed(self, sources: tuple[DeclaredSource, ...], skip: Sequence[str]) -> Mapping[str, Part]:
@@ -166,6 +182,11 @@ class _Renderer:
 def _in_namespace(render_source: Callable[[], Rendered], namespace: str) -> Rendered:
     rendered = render_source()
     return replace(rendered, documents=helm.in_namespace(rendered.documents, namespace))
+
+
+def _within_namespaces(part: Part, declared: DeclaredEnvironment) -> Part:
+    others = {each.namespace for each in part.workloads if not declared.has_namespace(each.namespace)}
+    return part.without_namespaces(others)
 
 
 def _without_installers(part: Part, references: Sequence[str]) -> Part:

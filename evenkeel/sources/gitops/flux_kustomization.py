@@ -19,6 +19,7 @@ from evenkeel.sources.gitops.installer import Context, Installer
 from evenkeel.sources.model import Document, Manifest, Rendered, SourceError
 
 _GROUP = "kustomize.toolkit.fluxcd.io"
+_SKIPPING = {f"{_GROUP}/reconcile": "disabled", f"{_GROUP}/ssa": "ignore"}
 
 
 def install(kustomization: Document, context: Context) -> list[Rendered]:
@@ -34,7 +35,24 @@ def install(kustomization: Document, context: Context) -> list[Rendered]:
     built = kustomize.build(context.repository, directory, _overrides(spec, directory) or None)
     # Many repositories apply the variables once by hand, and from then on with the Kustomization that reads them.
     variables = read_variables(kustomization, replace(context, documents=[*built.documents, *context.documents]))
-    return [apply_common_fields(substitute(built, variables), spec)]
+    return [_without_skipped(apply_common_fields(substitute(built, variables), spec))]
+
+
+def _without_skipped(rendered: Rendered) -> Rendered:
+    """Turn what Flux does not apply into gaps: the cluster may lack it, or have another version."""
+    result = replace(rendered, documents=[], gaps=list(rendered.gaps))
+    for document in rendered.documents:
+        marks = (
+            each
+            for field in ("labels", "annotations")
+            for each in mapping(document.content, f"metadata.{field}").items()
+        )
+        if key := next((key for key, value in marks if _SKIPPING.get(key) == text(value).lower()), None):
+            gap = document.gap if document.group.endswith(".toolkit.fluxcd.io") else document.own_gap
+            result.gaps.append(gap(f"Flux does not apply it, because of {key}; audit the cluster"))
+        else:
+            result.documents.append(document)
+    return result
 
 
 def with_bootstrap_variables(context: Context) -> list[Document]:

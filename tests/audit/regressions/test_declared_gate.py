@@ -36,6 +36,7 @@ from tests.audit.regressions.test_base import (
 from tests.audit.regressions.test_gate import DENY_ALL, FRAGILE, OVERLAYS, SCALER, UNSCALED, US, Files, service
 from tests.sources.conftest import renderers  # noqa: F401
 from tests.sources.test_environments import CHART, write
+from tests.sources.test_proposals import flux_bootstrap
 
 pytestmark = [pytest.mark.integration, pytest.mark.usefixtures("renderers")]
 
@@ -107,6 +108,37 @@ def test_a_move_without_its_declaration_is_refused() -> None:
 def test_a_new_source_is_shown_first() -> None:
     result = change(PROD, {"api/all.yaml": CALLER, POLICY: "environments: {prod: {files: [deploy, api]}}"})
     assert (result.verdict, base_text.distinct_differences(result)[0][0].kind) == (Verdict.PASS, "source")
+
+
+def test_the_note_on_a_moved_source_names_the_values_that_the_declaration_adds() -> None:
+    policy = "environments: {prod: {files: k8s, substitute: {TAG: hunter2}}}"
+    [note] = [
+        each
+        for each in differences(change(PROD, {WEB: None, "k8s/a.yaml": application(), POLICY: policy}))
+        if each.kind == "source"
+    ]
+    assert ("TAG" in note.message, "hunter2" in note.message) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("key", "value", "fails"), [("ssa", "Ignore", True), ("reconcile", "disabled", True), ("ssa", "Merge", False)]
+)
+def test_an_autoscaler_that_flux_skips_keeps_no_pod(key: str, value: str, fails: bool) -> None:
+    before = PROD | {POLICY: "environments: {prod: {flux: deploy}}", "deploy/sync.yaml": flux_bootstrap("deploy")}
+    scaler = yaml.safe_load(SCALER)
+    scaler["metadata"]["annotations"] = {f"kustomize.toolkit.fluxcd.io/{key}": value}
+    result = change(before, {WEB: UNSCALED, "deploy/hpa.yaml": yaml.safe_dump(scaler)})
+    assert (result.verdict is Verdict.FAIL) == fails
+
+
+def test_init_declares_each_alternative_with_only_its_own_file_and_records_the_debt_of_all() -> None:
+    commit({f"k8s/{name}.yaml": f"{FRAGILE}\n---\napiVersion: v1\nkind: [" for name in ("production", "staging")})
+    assert CliRunner().invoke(init.app, ["."]).exit_code == 0
+    assert yaml.safe_load(Path(POLICY).read_text())["environments"] == {
+        "production": {"files": "k8s/production.yaml"},
+        "staging": {"files": "k8s/staging.yaml", "gate": False},
+    }
+    assert CliRunner().invoke(audit.app, [".", "--environment=staging"]).exit_code == 0
 
 
 def test_a_new_workload_outside_the_environments_is_pointed_out() -> None:

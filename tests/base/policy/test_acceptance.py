@@ -73,3 +73,19 @@ def test_a_misspelled_kind_in_a_waiver_is_an_input_error() -> None:
     result = evenkeel("audit", ".")
     assert result.exit_code == 4
     assert "no-recovery" in result.output
+
+
+def test_the_line_of_an_environment_accepts_the_weakness_only_there() -> None:
+    BASELINE.write_text(f"version: 1\nfindings:\n{baseline_line(STUCK, LAST_DAY, 'staging')}\n")
+    POLICY.write_text(f"baseline: {BASELINE}\n")
+    profile = profiles.load(policy=POLICY)
+    assert [name for name in ("staging", "prod", "") if accepted_by(profile, STUCK, {}, LAST_DAY, name)] == ["staging"]
+
+
+def test_the_line_of_an_outage_accepts_no_other_scenario_and_no_much_longer_one() -> None:
+    outage = replace(STUCK, kind=WeaknessKind.LIMIT_EXCEEDED, outages={"rollout": 12.0})
+    BASELINE.write_text(f"version: 1\nfindings:\n{baseline_line(outage, LAST_DAY)}\n")
+    POLICY.write_text(f"baseline: {BASELINE}\n")
+    later = [replace(outage, outages=each) for each in ({"rollout": 20.0}, {"rollout": 60.0}, {"node": 12.0})]
+    profile = profiles.load(policy=POLICY)
+    assert [bool(accepted_by(profile, each, {}, LAST_DAY)) for each in later] == [True, False, False]

@@ -6,6 +6,7 @@ import dataclasses
 import random
 from collections import Counter
 from collections.abc import Callable
+from datetime import date
 from itertools import permutations
 from typing import Any
 from unittest.mock import Mock
@@ -13,8 +14,9 @@ from unittest.mock import Mock
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.profile.baseline import Baseline, Debt, Impact, ServiceEntry
 from evenkeel.base.result.dependency_outcomes import Response
-from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.result.matrix import Effect, Matrix, Scenario
 from evenkeel.base.result.measurement import measured_cell
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.plan import Omission, Stage, WeaknessKind
@@ -24,6 +26,7 @@ from evenkeel.chaos.prove.coverage import Caveat
 from evenkeel.chaos.prove.findings import MAX_ATTEMPTS, Findings
 from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
 from evenkeel.chaos.prove.plan_run import PlanRun
+from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.cli import prove_text
 from tests.chaos.prove.applications import FAULTS, application, cell, outage, service, worker
@@ -243,12 +246,35 @@ def test_the_outage_of_a_caller_is_blamed_on_the_service_that_was_hit(calls: str
     assert [each.key for each in run.findings.weaknesses] == [(WeaknessKind.LIMIT_EXCEEDED, DB, "")]
 
 
-@pytest.mark.parametrize(("is_node_waived", "code"), [(True, 0), (False, 1)])
-def test_a_waived_cell_does_not_accept_the_outage_of_another(is_node_waived: bool, code: int) -> None:
-    pod = cell(Scenario.POD, Effect.OUT, seconds=14, allowed_s=5, waived=True)
-    node = outage(Scenario.NODE, {"Node a": 14}, allowed_s=5, waived=is_node_waived)
-    run = Rehearsal(application(service(DB, pod, node)), Scenario.POD, Scenario.NODE)
+@pytest.mark.parametrize(
+    ("recorded", "code"), [({"pod": 14, "node": 14}, 0), ({"pod": 14}, 1), ({"pod": 14, "node": 3}, 1)]
+)
+def test_an_outage_in_the_baseline_accepts_no_other_and_no_longer_one(recorded: dict[str, int], code: int) -> None:
+    pod = cell(Scenario.POD, Effect.OUT, seconds=14, allowed_s=5)
+    node = outage(Scenario.NODE, {"Node a": 14}, allowed_s=5)
+    impact = {label: Impact(Effect.OUT, seconds=seconds) for label, seconds in recorded.items()}
+    debt = Debt(Baseline(version=1, services=(ServiceEntry(DB, impact=impact, expires=date.max),)))
+    run = Rehearsal(dataclasses.replace(application(service(DB, pod, node)), debt=debt), Scenario.POD, Scenario.NODE)
     assert run.run(shows(requests(DB, Failing(0, 14)))).exit_code == code
+
+
+def test_a_known_weakness_needs_no_repetition_and_hides_no_new_one() -> None:
+    run = Rehearsal(PAIR, ROLLOUT)
+    run.findings.accepted_by = lambda _, weakness: "the baseline" if weakness.service == WEB else ""
+    run.run(lambda each: trial(each, *(requests(name, BLIP) for name in each.targets)))
+    assert [each.targets for each in run.faults] == [(API, WEB), (API,)]
+    assert [each.service for each in run.findings.weaknesses] == [WEB, API]
+
+
+def test_one_fault_of_a_required_scenario_and_its_repetition_are_outside_the_time_limit() -> None:
+    shop = application(service(DB, cell(Scenario.POD), outage(Scenario.NODE, {"Node a": 14})))
+
+    def planned(**constraints: Any) -> list[object]:
+        limits = Constraints(seconds=0, required=[Scenario.NODE], **constraints)
+        return [each.kind for each in make_plan(shop, shop.subjects(), limits).faults]
+
+    assert planned(due=[Scenario.NODE]) == planned(first=shop.subjects()) == [Scenario.NODE]
+    assert planned() == []
 
 
 def test_failures_that_a_longer_baseline_shows_too_are_not_confirmed() -> None:
@@ -413,3 +439,9 @@ def test_a_hanging_request_adds_only_its_own_timeout_to_an_outage(outage_s: floa
 def test_the_namespace_is_left_out_of_names_only() -> None:
     text = "shop/web (shop/db): GET /api/shop/cart to workshop/db"
     assert prove_text.without_namespace(text, "shop/") == "web (db): GET /api/shop/cart to workshop/db"
+
+
+def test_a_service_that_never_responded_is_not_estimated_to_be_ok() -> None:
+    run = Rehearsal(PAIR, ROLLOUT).run(shows(requests(API), unsteady={WEB}))
+    matrix = run.findings.with_measurements(Matrix(rows=[PAIR.services[name].row for name in (WEB, API)]))
+    assert [row.cells[0].effect for row in matrix.rows] == [Effect.UNKNOWN, Effect.OK]

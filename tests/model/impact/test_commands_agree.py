@@ -15,6 +15,7 @@ import yaml
 from benchmarks.oracle import recording
 from evenkeel.audit.fixing import verification
 from evenkeel.audit.fixing.model import Audited, State
+from evenkeel.audit.regressions import pairing
 from evenkeel.audit.regressions.services import service_differences
 from evenkeel.base import profile
 from evenkeel.base.result.cell_comparison import Direction
@@ -92,7 +93,9 @@ def changed_cells(before: State, after: State, *directions: Direction) -> set[tu
     return {
         (difference.subject, change.after.scenario)
         for name in before
-        for difference in service_differences(before[name].run, after[name].run, {})
+        for difference in service_differences(
+            before[name].run, pairing.Audited(after[name].environment, after[name].run), {}
+        )
         for change in difference.cells
         if difference.direction in directions and change.before is not None
     }

@@ -136,7 +136,8 @@ def require_service(key: str, names: Collection[str]) -> None:
         )
 
 
-def _port(probe: Probe, service: Service) -> ServicePort:
+def service_port(probe: Probe, service: Service) -> ServicePort:
+    """Return the port to which a probe is sent. Raises `ValueError` unless it selects exactly one."""
     ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
     matching = [port for port in ports if probe.port is None or str(probe.port) in (str(port.port), port.name)]
     if len(matching) == 1:
@@ -178,7 +179,7 @@ def _request(probe: Probe, name: str, backend: str, service: str) -> Target:
 def _inside(
     context: ExperimentContext, probe: Probe, request: Target, service: Service, namespace: str, template: PodTemplate
 ) -> list[Target]:
-    addresses = routes.addresses(service, _port(probe, service), namespace, template)
+    addresses = routes.addresses(service, service_port(probe, service), namespace, template)
     path = probe.path or "/" + quote(probe.grpc_service)
     targets = [
         msgspec.structs.replace(request, name=f"{route} {request.name}", url=f"{probe.protocol}://{address}{path}")
@@ -210,7 +211,7 @@ def _by_url(context: ExperimentContext, probe: Probe, request: Target, template:
 
 
 def _proxy_path(probe: Probe, namespace: str, service: Service) -> str:
-    address = f"{probe.service_proxy}:{service.name}:{_port(probe, service).port}"
+    address = f"{probe.service_proxy}:{service.name}:{service_port(probe, service).port}"
     return f"{resource_path('services', namespace)}/{address}/proxy{probe.path or '/'}"
 
 

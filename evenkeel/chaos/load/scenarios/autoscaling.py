@@ -8,16 +8,21 @@ from urllib.parse import urlsplit
 
 from msgspec.structs import replace
 
-from evenkeel.chaos.load import scaling_confirmation
-from evenkeel.chaos.load.context import LoadContext
+from evenkeel.audit.waivers import today
+from evenkeel.base.profile.acceptance import accepted_by
+from evenkeel.base.result.plan import Weakness, WeaknessKind
+from evenkeel.chaos.load import own_service, scaling_confirmation
+from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.sampler import Workload, WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import read_settings, total_s
-from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, LoadScenario
-from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, PROBES_VARIANT, LoadScenario
+from evenkeel.chaos.load.traffic import RunningTraffic, Traffic
+from evenkeel.chaos.result import FAIL, Verdict
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
+from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import resource_path
 
 MIN_REPLICAS = 2  # minReplicas in fixtures/applications/scaler
@@ -53,19 +58,16 @@ class Autoscaling(LoadScenario):
         "reference": "pods with CPU requests, an autoscaler that scales up at once and down after 10 s",
         "no-requests": "pods without CPU requests: the autoscaler can't compute their utilization",
         OWN_SERVICE_VARIANT: "your own service and its autoscaler, by --app and --app-url: loaded, but not changed",
+        PROBES_VARIANT: "the same on kind or the lab, with a GET request from `probes` in the policy",
         "hasty": "an autoscaler without a stabilization window under a load that rises and falls",
     }
     estimated_duration_s = 175
     accepts_rates = True
 
     def run(self, context: LoadContext) -> None:
-        own_service = context.variant == OWN_SERVICE_VARIANT
-        subject, traffic = _watch_own_service(context) if own_service else _deploy_service(context)
-        if context.rates is not None:
-            base, peak = context.rates
-            traffic = replace(traffic, base=float(base), peak=float(peak))
+        subject, locust = _start(context)
+        traffic = locust.traffic
         context.values["hold_s"] = traffic.hold
-        locust = context.start_traffic(subject.deployment, traffic)
         context.wait(
             "the load is at its peak",
             lambda: any(s.planned_requests >= traffic.peak for s in locust.seconds()),
@@ -75,8 +77,10 @@ class Autoscaling(LoadScenario):
         peak_start = next(float(s.t) for s in locust.seconds() if s.planned_requests >= traffic.peak)
         context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)
         samples = context.samplers[subject.deployment].samples
-        locust.wait(until=lambda: not own_service and _has_settled(samples, peak_start + traffic.hold))
+        minimum = int(context.values.get("least", MIN_REPLICAS))
+        locust.wait(until=lambda: _has_settled(samples, peak_start + traffic.hold, minimum))
         context.mark("ended", "the observation ends")
+        scaling_confirmation.wait_for_removed_pods(context, subject)
         scaling_confirmation.record(context, subject, peak_start)
 
     def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
@@ -87,6 +91,22 @@ class Autoscaling(LoadScenario):
         _evaluate_scale_up(recording, peak_end, sizes, evaluation)
         evaluation.control = "ELA-02"
         _evaluate_scale_down(recording, peak_end, sizes[-1], evaluation)
+
+
+def _start(context: LoadContext) -> tuple[Workload, RunningTraffic]:
+    if context.variant == PROBES_VARIANT:
+        if context.settings.applications[0].kind != "Deployment":
+            raise NotApplicableError("only the autoscaler of a Deployment is tested")
+        subject = _watch_own_service(context)
+        return subject, own_service.start(context, subject)
+    if context.variant == OWN_SERVICE_VARIANT:
+        subject, traffic = _watch_own_service(context), _traffic_to(context.settings.app_url)
+    else:
+        subject, traffic = _deploy_service(context)
+    if context.rates is not None:
+        base, peak = context.rates
+        traffic = replace(traffic, base=float(base), peak=float(peak))
+    return subject, context.start_traffic(subject.deployment, traffic)
 
 
 def _deploy_service(context: LoadContext) -> tuple[Workload, Traffic]:
@@ -120,11 +140,11 @@ def _deploy_service(context: LoadContext) -> tuple[Workload, Traffic]:
     return subject, replace(traffic, shape="sawtooth", hold=120) if context.variant == "hasty" else traffic
 
 
-def _has_settled(samples: Sequence[WorkloadSample], peak_end: float) -> bool:
+def _has_settled(samples: Sequence[WorkloadSample], peak_end: float, minimum: int = MIN_REPLICAS) -> bool:
     """Return whether the service has been at its minimum for `SETTLED_S` since the end of the peak."""
     since = samples[-1].at - SETTLED_S
     recent = [sample for sample in samples if sample.at >= since]
-    return since >= peak_end and all(sample.desired_replicas == sample.total == MIN_REPLICAS for sample in recent)
+    return since >= peak_end and all(sample.desired_replicas == sample.total == minimum for sample in recent)
 
 
 def _wait_until_idle(context: LoadContext, subject: Workload, target_cores: float) -> None:
@@ -162,6 +182,7 @@ def _evaluate_scale_up(recording: Recording, peak_end: float, sizes: list[int], 
     event = f"p95 was within {target:g} s for the rest of the peak"
     evaluation.add_duration("latency-back", event, peak_start, recovered_at, until_all_ready)
     evaluation.add_errors("error-ratio", track, peak_start, peak_end, prefix="while it scaled up: ", ratio=True)
+    _excuse_errors(WeaknessKind.READY_TOO_EARLY, recording, evaluation)
     description = f"at most {max(sizes)} pods were asked for, and {final} in the end"
     evaluation.add_figure("overshoot", description, max(sizes) - final, 2, unit="pods")
     scaling_confirmation.evaluate_scale_up(recording, evaluation)
@@ -185,6 +206,7 @@ def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, 
         evaluation.add_duration("shrunk", f"it was back at {min_replicas} pods", peak_end, shrunk_at, waits)
         scaling_confirmation.evaluate_scale_down(recording, evaluation)
     evaluation.add_errors("error-ratio", track, peak_end, prefix="while it scaled down: ", ratio=True)
+    _excuse_errors(WeaknessKind.CUT_AT_SHUTDOWN, recording, evaluation)
     turns = track.direction_changes(peak_start)
     evaluation.add_figure("turns", f"the number of replicas changed direction {turns} time(s)", turns, 1)
     decided_at = track.first_time(peak_end + 1, lambda sample: (sample.desired_replicas or peak_size) < peak_size)
@@ -194,14 +216,19 @@ def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, 
         evaluation.add_figure("window-kept", description, waited, STABILIZATION_WINDOW_S - 1, unit="s", at_least=True)
 
 
-def _watch_own_service(context: LoadContext) -> tuple[Workload, Traffic]:
-    """Start sampling the user's own service and its HorizontalPodAutoscaler, and return it with the traffic to send.
+def _excuse_errors(cause: WeaknessKind, recording: Recording, evaluation: Evaluation) -> None:
+    """Take the limit from the latest figure, if the policy accepts that the service loses requests for this cause."""
+    if cause in recording.values and (errors := evaluation.figures[-1]).verdict == FAIL:
+        evaluation.figures[-1] = replace(errors, budget=None, verdict=Verdict.WAIVED, why=f"{cause} is accepted")
+
+
+def _watch_own_service(context: LoadContext) -> Workload:
+    """Start sampling the user's own service and its HorizontalPodAutoscaler, and return it.
 
     Raises:
         LoadTestError: No HorizontalPodAutoscaler targets the Deployment.
         RestError: An API request failed.
     """
-    url = urlsplit(context.settings.app_url)
     app = context.settings.applications[0]
     path = resource_path("autoscaling/v2/horizontalpodautoscalers", app.namespace)
     for scaler in context.rest.items(path, HorizontalPodAutoscaler):
@@ -213,8 +240,18 @@ def _watch_own_service(context: LoadContext) -> tuple[Workload, Traffic]:
     context.values["least"] = scaler.min_replicas
     subject = Workload(namespace=app.namespace, deployment=app.name, scaler=scaler.name)
     context.scaling = read_settings(context.rest, subject)
+    deployment = context.rest.get(subject.deployment_path, Deployment)
+    for cause in (WeaknessKind.READY_TOO_EARLY, WeaknessKind.CUT_AT_SHUTDOWN):
+        weakness = Weakness(cause, str(subject), "", "", deployment.reference)
+        if accepted_by(context.profile, weakness, deployment.labels, today(), context.settings.environment):
+            context.values[cause.value] = 1
     context.watch(subject, every_s=1.0)
-    return subject, Traffic(
+    return subject
+
+
+def _traffic_to(address: str) -> Traffic:
+    url = urlsplit(address)
+    return Traffic(
         shape="step",
         host=f"{url.scheme}://{url.netloc}",
         peak=OWN_SERVICE_PEAK_RATE,

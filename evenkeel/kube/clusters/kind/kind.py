@@ -2,16 +2,25 @@
 
 from __future__ import annotations
 
+import fcntl
+import os
 import shutil
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import yaml
 
 from evenkeel.kube.clusters import addons
-from evenkeel.kube.clusters.cluster import Cluster, ClusterError, ExternalUrls, local_api_probe_interval_s
+from evenkeel.kube.clusters.cluster import (
+    Cluster,
+    ClusterError,
+    CommandResult,
+    ExternalUrls,
+    local_api_probe_interval_s,
+)
 from evenkeel.kube.clusters.kind import prometheus
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.clusters.nodes import engine, program
@@ -20,9 +29,11 @@ from evenkeel.kube.kubeconfig import contexts, default_file
 
 CONTEXT_PREFIX = "kind-"  # of every context that kind writes
 CLUSTER_NAME = "evenkeel"  # the name of the disposable cluster that Evenkeel creates
+CONTEXT = f"{CONTEXT_PREFIX}{CLUSTER_NAME}"
 READY_TIMEOUT_S = 300.0
 COMMAND_TIMEOUT_S = 3600.0  # includes pulling images over a slow network
 CONFIGURATION = Path(__file__).with_name("cluster.yaml")
+DEPLOYMENTS = {"metrics-server": ("kube-system", "metrics-server"), "reference": ("reference", "web")}  # by add-on
 # Evict pods from a dead node after 30 s instead of the default five minutes.
 TOLERATIONS = [
     {"key": f"node.kubernetes.io/{taint}", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 30}
@@ -75,7 +86,7 @@ def find(kubeconfig: Path | None, context: str | None) -> KindCluster:
             )
         context = current if current in kind_contexts else kind_contexts[0]
     cluster = KindCluster.open(kubeconfig, context)
-    cluster.disposable = context == f"{CONTEXT_PREFIX}{CLUSTER_NAME}"
+    cluster.disposable = context == CONTEXT
     return cluster
 
 
@@ -91,14 +102,95 @@ def provision(timings: str, keep: bool, progress: ProgressCallback) -> Iterator[
         progress(f"using a kind cluster that is there ({', '.join(existing)})")
         yield "default"
         return
-    _create_cluster(progress)
-    try:
+    with _created(keep, progress, tuple(DEPLOYMENTS)):
         yield "default"
+
+
+@contextmanager
+def new_cluster(keep: bool, progress: ProgressCallback) -> Iterator[KindCluster]:
+    """Create a cluster without an application, and delete it afterwards. An existing one is never used.
+
+    Meanwhile, $KUBECONFIG names a file with only this cluster, so that no test or program reaches another by accident.
+
+    Raises:
+        ProviderUnavailableError, ClusterError: As for `require_creatable`, or the cluster cannot be created.
+    """
+    previous = os.environ.get("KUBECONFIG")
+    with TemporaryDirectory(prefix="evenkeel-kind-") as directory:
+        os.environ["KUBECONFIG"] = f"{directory}/kubeconfig"
+        try:
+            with _created(keep, progress, ["metrics-server"]) as cluster:
+                try:
+                    yield cluster
+                finally:
+                    if keep:
+                        progress(f"to use the cluster, run `kind export kubeconfig --name {CLUSTER_NAME}`")
+        finally:
+            os.environ.pop("KUBECONFIG", None)
+            os.environ.update({} if previous is None else {"KUBECONFIG": previous})
+
+
+def require_creatable() -> None:
+    """Check that Evenkeel's cluster can be created.
+
+    Raises:
+        ProviderUnavailableError: kind or a container engine is not installed.
+        ClusterError: The engine does not run, or a cluster of that name exists.
+    """
+    has_engine = bool(engine.installed())
+    if shutil.which("kind") is None or not has_engine:
+        missing = "kind (https://kind.sigs.k8s.io)" if has_engine else "Docker or Podman"
+        raise ProviderUnavailableError(f"to create a kind cluster, {missing} must be installed")
+    if CLUSTER_NAME in _kind("get", "clusters").split():
+        raise ClusterError(
+            f"this run needs a new cluster, but kind has one named {CLUSTER_NAME!r}: remove it with "
+            f"`kind delete cluster --name {CLUSTER_NAME}`. A run that installs nothing can use it after "
+            f"`kind export kubeconfig --name {CLUSTER_NAME}`"
+        )
+
+
+def load_local_images(cluster: Cluster, images: Collection[str], progress: ProgressCallback) -> list[str]:
+    """Copy those of the images that this machine has to the nodes, and return them. Raises `ClusterError`."""
+    container_engine = _engine_of(cluster)
+    tagged = (image for image in sorted(images) if "@" not in image)  # an archive does not keep the digest
+    local = list(filter(container_engine.has_image, tagged))
+    for image in local:
+        progress(f"loading the local image {image}")
+        with TemporaryDirectory() as directory:
+            archive = f"{directory}/image.tar"
+            container_engine.run("save", f"--output={archive}", image, timeout_s=COMMAND_TIMEOUT_S)
+            _kind("load", "image-archive", "--name", CLUSTER_NAME, archive)
+    return local
+
+
+@contextmanager
+def _created(keep: bool, progress: ProgressCallback, addon_names: Sequence[str]) -> Iterator[KindCluster]:
+    with _as_only_creator():
+        cluster = _create_cluster(progress, addon_names)
+    try:
+        yield cluster
     finally:
         if keep:
             progress(f"the cluster keeps running; remove it with `kind delete cluster --name {CLUSTER_NAME}`")
         else:
-            _kind("delete", "cluster", "--name", CLUSTER_NAME)
+            _delete_cluster(progress)
+
+
+@contextmanager
+def _as_only_creator() -> Iterator[None]:
+    """Keep two runs from creating the cluster at once: the one that fails would delete that of the other."""
+    with Path(shutil.which("kind") or CONFIGURATION).open("rb") as shared_by_all_runs:
+        fcntl.flock(shared_by_all_runs, fcntl.LOCK_EX)
+        yield
+
+
+def _delete_cluster(progress: ProgressCallback) -> None:
+    progress("deleting the cluster")
+    try:
+        _kind("delete", "cluster", "--name", CLUSTER_NAME)
+    except KeyboardInterrupt:  # it has ended kind too
+        _kind("delete", "cluster", "--name", CLUSTER_NAME)
+        raise
 
 
 def _kind_contexts() -> list[str]:
@@ -108,19 +200,10 @@ def _kind_contexts() -> list[str]:
         return []
 
 
-def _create_cluster(progress: ProgressCallback) -> None:
-    """Create three control-plane nodes and three workers in three zones, with the sample manifests and Prometheus."""
-    has_engine = bool(engine.installed())
-    if shutil.which("kind") is None or not has_engine:
-        missing = "kind (https://kind.sigs.k8s.io)" if has_engine else "Docker or Podman"
-        raise ProviderUnavailableError(f"there is no kind cluster, and to create one {missing} must be installed")
-    if CLUSTER_NAME in _kind("get", "clusters").split():
-        raise ClusterError(
-            f"kind has a cluster named {CLUSTER_NAME!r}, but the kubeconfig has no context for it: "
-            f"run `kind export kubeconfig --name {CLUSTER_NAME}` to use it, "
-            f"or `kind delete cluster --name {CLUSTER_NAME}` to remove it"
-        )
-    progress("creating a kind cluster of 3 control-plane nodes and 3 workers; pulling its images can take some minutes")
+def _create_cluster(progress: ProgressCallback, addon_names: Sequence[str]) -> KindCluster:
+    """Create three control-plane nodes and three workers in three zones, with the add-ons and Prometheus."""
+    require_creatable()
+    progress("creating a kind cluster of 3 control-plane nodes and 3 workers")
     try:
         _kind(
             "create",
@@ -132,19 +215,20 @@ def _create_cluster(progress: ProgressCallback) -> None:
             "--wait",
             f"{READY_TIMEOUT_S:.0f}s",
         )
-        cluster = find(None, f"{CONTEXT_PREFIX}{CLUSTER_NAME}")
-        progress("starting Prometheus, metrics-server and the reference application")
+        cluster = find(None, CONTEXT)
+        progress("starting Prometheus and the add-ons")
         _start_prometheus(cluster)
-        install(cluster)
+        install(cluster, addon_names)
         _spread_dns(cluster)
     except BaseException:
-        _kind("delete", "cluster", "--name", CLUSTER_NAME)
+        _delete_cluster(progress)
         raise
+    return cluster
 
 
-def sample_manifests() -> str:
+def sample_manifests(names: Sequence[str] = tuple(DEPLOYMENTS)) -> str:
     """Return the manifests of metrics-server and the reference application, adapted to a kind cluster."""
-    documents = list(yaml.safe_load_all(addons.manifest(names=("metrics-server", "reference"))))
+    documents = list(yaml.safe_load_all(addons.manifest(names=names)))
     for document in documents:
         if (document["kind"], document["metadata"]["name"]) == ("Deployment", "web"):
             document["spec"]["template"]["spec"]["tolerations"] = TOLERATIONS
@@ -154,25 +238,28 @@ def sample_manifests() -> str:
     return yaml.safe_dump_all(documents)
 
 
-def install(cluster: Cluster) -> None:
+def install(cluster: Cluster, names: Sequence[str] = tuple(DEPLOYMENTS)) -> None:
     """Apply the sample manifests, and wait until their Deployments have rolled out.
 
     Raises:
         ClusterError: kubectl fails or times out.
     """
-    _kubectl(cluster, "apply", "-f", "-", stdin=sample_manifests())
-    for namespace, deployment in (("reference", "web"), ("kube-system", "metrics-server")):
-        _wait_for_rollout(cluster, namespace, deployment)
+    _kubectl(cluster, "apply", "-f", "-", stdin=sample_manifests(names))
+    for name in names:
+        _wait_for_rollout(cluster, *DEPLOYMENTS[name])
+
+
+def _engine_of(cluster: Cluster) -> engine.Engine:
+    if (found := engine.detect(cluster.nodes())) is None:
+        raise ClusterError(f"no container engine on this machine has the nodes of {cluster.name}; check $DOCKER_HOST")
+    return found
 
 
 def _start_prometheus(cluster: Cluster) -> None:
-    nodes = cluster.nodes()
-    container_engine = engine.detect(nodes)
-    if container_engine is None:
-        raise ClusterError(f"no container engine on this machine has the nodes of {cluster.name}; check $DOCKER_HOST")
+    container_engine = _engine_of(cluster)
     _kubectl(cluster, "apply", "-f", "-", stdin=prometheus.ROLES.read_text())
     token = _kubectl(cluster, "-n", "kube-system", "create", "token", prometheus.ACCOUNT, "--duration=8760h")
-    prometheus.start(container_engine, CLUSTER_NAME, nodes, token.strip())
+    prometheus.start(container_engine, CLUSTER_NAME, cluster.nodes(), token.strip())
 
 
 def _spread_dns(cluster: Cluster) -> None:
@@ -188,13 +275,14 @@ def _wait_for_rollout(cluster: Cluster, namespace: str, deployment: str) -> None
     )
 
 
-def _kubectl(cluster: Cluster, *arguments: str, stdin: str | None = None) -> str:
-    """Run kubectl on a control-plane node, where it is always installed, and return its output."""
+def kubectl(cluster: Cluster, *arguments: str, stdin: str | None = None) -> CommandResult:
+    """Run kubectl on a control-plane node, where it is always installed. Raises `ClusterError` if it times out."""
     node = next(node.name for node in cluster.nodes() if node.role == "control-plane")
-    return program.checked_output(
-        cluster.exec(node, ["kubectl", *arguments], READY_TIMEOUT_S + 60, stdin=stdin),
-        f"kubectl {' '.join(arguments[:4])}",
-    )
+    return cluster.exec(node, ["kubectl", *arguments], READY_TIMEOUT_S + 60, stdin=stdin)
+
+
+def _kubectl(cluster: Cluster, *arguments: str, stdin: str | None = None) -> str:
+    return program.checked_output(kubectl(cluster, *arguments, stdin=stdin), f"kubectl {' '.join(arguments[:4])}")
 
 
 def _kind(*arguments: str) -> str:

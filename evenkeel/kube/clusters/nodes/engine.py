@@ -65,6 +65,11 @@ class Engine:
         containers = msgspec.json.decode(self.run("inspect", *names), type=list[Container])
         return {container.name.removeprefix("/"): container for container in containers}
 
+    def has_image(self, image: str) -> bool:
+        """Return whether the engine has an image of this name, which may come from an untrusted manifest."""
+        command = [self.program, "image", "inspect", "--", image]
+        return image.isprintable() and not program.run(command, COMMAND_TIMEOUT_S).returncode
+
     def published_url(self, container: str, port: int) -> str | None:
         """Return the HTTP URL on loopback at which a container's TCP port is published, or None if there is none."""
         result = program.run([self.program, "port", container, f"{port}/tcp"], COMMAND_TIMEOUT_S)

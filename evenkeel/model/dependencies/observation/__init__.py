@@ -27,12 +27,12 @@ Connect = Callable[[], Prometheus | None]
 
 
 def observe_dependencies(
-    snapshot: Snapshot, connect: Connect | None = None, samples: ConnectionSamples | None = None, namespace: str = ""
+    snapshot: Snapshot, connect: Connect | None = None, samples: ConnectionSamples | None = None, *namespaces: str
 ) -> Observations:
     """Return the dependencies that the given sources show among the objects of `snapshot`.
 
     `samples` come from `conntrack.sample_connections`, and must have been taken just before the snapshot was read. A
-    source that can't be read becomes a gap, so nothing is raised. With a `namespace`, the gaps in the calls of other
+    source that can't be read becomes a gap, so nothing is raised. With `namespaces`, the gaps in the calls of other
     namespaces' workloads are left out.
     """
     inventory = Inventory(readable_part(snapshot))
@@ -44,7 +44,7 @@ def observe_dependencies(
         detections.append(Gap(PROMETHEUS_UNREADABLE, str(error)))
     if samples is not None:
         detections += connections.detect(inventory, samples)
-    foreign = {each.reference for each in inventory.components if namespace not in ("", each.namespace)}
+    foreign = {each.reference for each in inventory.components if any(namespaces) and each.namespace not in namespaces}
     edges: dict[tuple[str, str], Edge] = {}
     for edge in detections:
         if isinstance(edge, Edge):

@@ -28,7 +28,7 @@ def read_scaling(scaler: HorizontalPodAutoscaler, spec: PodSpec) -> Scaling:
         else ScalingPolicy(integer(policy, "periodSeconds"), pods=integer(policy, "value"))
         for policy in mappings(rules, "policies")
     ]
-    targets = dict(_cpu_targets(scaler, spec))
+    targets = dict(cpu_targets(scaler, spec))
     return Scaling(
         scaler.max_replicas,
         {container: target for container, target in targets.items() if target},
@@ -47,7 +47,7 @@ def configuration_obstacle(scaler: HorizontalPodAutoscaler, spec: PodSpec) -> st
     rules = mapping(scaler.spec.behavior, "scaleUp")
     if text(rules, "selectPolicy") == "Disabled":
         return "can't scale up: its selectPolicy for that is Disabled"
-    targets = list(_cpu_targets(scaler, spec))
+    targets = list(cpu_targets(scaler, spec))
     factor = 1 + _tolerance(rules)
     only_cpu = len(targets) >= len(scaler.spec.metrics or ())
     if only_cpu and all(0 < cpu_limit(spec, container) <= target * factor for container, target in targets):
@@ -65,7 +65,7 @@ def _failed_condition(scaler: HorizontalPodAutoscaler) -> str:
     return "" if failed is None else f"does not work ({failed.reason or failed.type})"
 
 
-def _cpu_targets(scaler: HorizontalPodAutoscaler, spec: PodSpec) -> Iterator[tuple[str, float]]:
+def cpu_targets(scaler: HorizontalPodAutoscaler, spec: PodSpec) -> Iterator[tuple[str, float]]:
     """Yield the container and the millicores of each CPU metric. They are 0 if a request is missing."""
     if not scaler.spec.metrics:
         yield (

@@ -1,0 +1,166 @@
+"""Installs an environment into a new cluster with the real Helm and kubectl."""
+
+from __future__ import annotations
+
+import copy
+import re
+import subprocess  # noqa: TID251 - Helm runs beside the watch, and needs the cluster
+import time
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+
+from evenkeel.base import progress
+from evenkeel.base.inputs import programs
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.wording import join_truncated
+from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.clusters.kind import startup
+from evenkeel.kube.clusters.kind.kind import kubectl
+from evenkeel.kube.clusters.kind.startup import Cause, Obstacle
+from evenkeel.kube.rest import Rest, RestError
+from evenkeel.sources import helm, redaction, sandbox, subcharts
+from evenkeel.sources.declared.installation import Installation, Step, containers
+from evenkeel.sources.model import Document, Manifest
+
+POLL_S = 2.0
+STEADY_S = 10.0
+"""How long all must stay ready. A container without a probe is Ready until it crashes, and operators add workloads."""
+TIMEOUT_S = 1800.0
+_MISSING_DEFINITION = re.compile(r'no matches for kind "(\w+)" in version "([\w./-]+)"')
+_NO_ERROR = re.compile(r"Warning:|ensure CRDs|[WI]\d{4} |\s*$")
+
+
+@dataclass
+class Installer:
+    """Installs into `cluster`, whose nodes have the `local_images`. `announce` gets each certain obstacle."""
+
+    installation: Installation
+    cluster: Cluster
+    local_images: Collection[str]
+    announce: Callable[[Obstacle], None]
+    _obstacles: list[Obstacle] = field(default_factory=list)
+
+    def __post_init__(self) -> None:
+        self._rest = Rest.for_cluster(self.cluster)
+        self._watch = startup.Watch(self.announce)
+
+    def install(self) -> list[Obstacle]:
+        """Install all that can be installed, wait for it, and return what has not started.
+
+        Raises:
+            ClusterError: The cluster does not respond.
+            SourceError: Helm is not installed.
+        """
+        prerequisites, steps = self.installation.prerequisites, self.installation.steps
+        for step in (*prerequisites, *steps):
+            progress.report(f"installing {step.name}")
+            for obstacle in self._install(step):
+                self._obstacles.append(obstacle)
+                self.announce(obstacle)
+            if step in prerequisites or step.has_webhook or step is steps[-1]:
+                self._wait()
+        return [*self._watch.obstacles(), *self._obstacles]
+
+    def _install(self, step: Step) -> Iterator[Obstacle]:
+        yield from (Obstacle(gap.name, Cause.NOT_RENDERED, gap.reason) for gap in step.gaps)
+        own = {each.name for each in step.documents if each.kind == "Namespace"}
+        for name in sorted({each.namespace for each in step.documents} - own - {""}):
+            with suppress(RestError):  # it exists, or else its objects are rejected
+                self._rest.post("/api/v1/namespaces", {"metadata": {"name": name}})
+        yield from self._apply(step) if step.release is None else self._install_release(step, step.release)
+
+    def _apply(self, step: Step) -> Iterator[Obstacle]:
+        definitions = [each for each in step.documents if each.kind == "CustomResourceDefinition"]
+        others = [each for each in step.documents if each.kind != "CustomResourceDefinition"]
+        # A definition is often too large for the annotation of a client-side apply.
+        yield from self._kubectl(step, definitions, "apply", "--server-side", "--force-conflicts")
+        yield from self._kubectl(step, definitions, "wait", "--for=condition=Established")
+        others.sort(key=lambda each: each.kind != "Namespace")
+        rejected = list(self._kubectl(step, others, "apply"))
+        if rejected and step.has_webhook:
+            self._wait()
+            rejected = list(self._kubectl(step, others, "apply"))
+        yield from rejected
+
+    def _kubectl(self, step: Step, documents: Sequence[Document], *arguments: str) -> Iterator[Obstacle]:
+        if not documents:
+            return
+        stream = b"\n".join(sandbox.encode(self._with_local_images(each.content)) for each in documents)
+        result = kubectl(self.cluster, *arguments, "--filename=-", stdin=stream.decode())
+        if result.returncode:
+            yield from rejections(step, result.stderr)
+
+    def _with_local_images(self, manifest: Manifest) -> Manifest:
+        """The kubelet would otherwise pull `latest` from its registry, and never run the image that was just built."""
+        manifest = copy.deepcopy(manifest)
+        for container in containers(manifest):
+            if container["image"] in self.local_images and "name" in container:
+                container["imagePullPolicy"] = "IfNotPresent"
+        return manifest
+
+    def _install_release(self, step: Step, release: helm.Release) -> Iterator[Obstacle]:
+        """Helm waits for hooks, so it is stopped when they can't start."""
+        for image in sorted(step.always_pulled.intersection(self.local_images)):
+            yield Obstacle(
+                f"image {image}", Cause.PULL_POLICY, "the chart would pull it instead of using the local one"
+            )
+        arguments, files = helm.command_line(release, subcharts.assemble(self.installation.repository, release.chart))
+        command = [str(sandbox.executable("helm")), "install", "--create-namespace", f"--timeout={TIMEOUT_S:.0f}s"]
+        command += [f"--kubeconfig={self.cluster.kubeconfig}", f"--kube-context={self.cluster.context or ''}"]
+        hooks = {each.name for each in step.documents if helm.hook_events(each.content)}
+        with programs.workspace() as directory, (directory / "errors").open("w+", errors="replace") as errors:
+            sandbox.write_files(directory, files)
+            process = subprocess.Popen(
+                [*command, *arguments],
+                cwd=directory,
+                env={"HOME": str(directory)},  # a variable such as HELM_KUBEAPISERVER could select another cluster
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL,  # the chart's notes may have passwords
+                stderr=errors,
+            )
+            try:
+                for _ in self._observations():
+                    awaits_hook = any(name.rpartition("/")[2] in hooks for name in self._watch.pending)
+                    if process.poll() is not None or (awaits_hook and self._watch.is_over):
+                        break
+            finally:
+                process.kill()
+                process.wait()
+            errors.seek(0)
+            if process.returncode < 0:
+                yield Obstacle(step.name, Cause.NOT_READY, "Helm was stopped while it waited for a hook")
+            elif process.returncode:
+                yield from rejections(step, " ".join(errors.read().split()).rpartition("INSTALLATION FAILED: ")[2])
+
+    def _wait(self) -> None:
+        busy_at = time.monotonic()
+        for now in self._observations():
+            busy_at = busy_at if self._watch.is_over else now
+            if now - busy_at >= STEADY_S:
+                return
+
+    def _observations(self) -> Iterator[float]:
+        """Update the watch every few seconds, and yield the time."""
+        shown: list[str] = []
+        for _ in attempts(TIMEOUT_S, POLL_S):
+            self._watch.update(startup.read(self._rest).pending(), now := time.monotonic())
+            awaited = sorted(self._watch.pending.keys() - self._watch.certain.keys())
+            if awaited and awaited != shown:
+                progress.report(f"waiting for {join_truncated(shown := awaited, 2)}")
+            yield now
+
+
+def rejections(step: Step, errors: str) -> list[Obstacle]:
+    """Return at least one obstacle for the error output of Helm or kubectl, without the step's secrets."""
+    secrets = (each.content for each in step.documents if each.kind == "Secret")
+    confidential: list[object] = [[each.get("data"), each.get("stringData")] for each in secrets]
+    confidential += [helm.given_values(step.release)] if step.release else []
+    found = [
+        Obstacle(f"{kind} in {step.name}", Cause.DEFINITION, f"the cluster has no CRD for it ({version})")
+        for kind, version in _MISSING_DEFINITION.findall(errors)
+    ]
+    lines = errors.replace("\n* ", " ").splitlines()
+    others = (line for line in lines if not (_NO_ERROR.match(line) or _MISSING_DEFINITION.search(line)))
+    found += [Obstacle(step.name, Cause.REJECTED, redaction.one_line(line, confidential)) for line in others]
+    return list(dict.fromkeys(found)) or [Obstacle(step.name, Cause.REJECTED, "its installer failed")]

@@ -1,0 +1,75 @@
+"""Turns what happened to an environment on kind into the results of its run."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.base.result.matrix import Matrix, Scenario
+from evenkeel.base.result.model import ENVIRONMENT_LAYER, Control, Doubt, Run, Verdict
+from evenkeel.base.result.plan import PlanResult
+from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED, worst_exit_code
+from evenkeel.base.wording import join_truncated
+from evenkeel.kube.clusters.kind.startup import Obstacle
+from evenkeel.model.impact.coverage import with_gap_rows
+
+
+def start_control(obstacles: Sequence[Obstacle]) -> Control:
+    """Return the result of the installation, as a control so that every format of the report has it."""
+    subjects = list(dict.fromkeys(each.subject for each in obstacles))
+    return Control(
+        id="install",
+        title="The environment starts on kind",
+        layer=ENVIRONMENT_LAYER,
+        severity="high",
+        verdict=Verdict.UNKNOWN if obstacles else Verdict.PASS,
+        reason=f"not started: {join_truncated(subjects)}" if obstacles else "",
+        doubts=[Doubt(object=each.subject, message=each.explanation) for each in obstacles],
+    )
+
+
+def _coverage_control(plan: PlanResult, declared: Collection[str]) -> Control:
+    """Like a gap in an audit, a service that no fault has tested prevents a pass, and fails only a strict run."""
+    tested = {each.subject.service for each in plan.tested}
+    left_out = dict.fromkeys(declared, "it is declared, but does not run on kind under this name")
+    left_out |= {each.subject.service: each.reason for each in plan.untested}
+    reasons = {name: reason for name, reason in left_out.items() if name not in tested}
+    return Control(
+        id="prove",
+        title="A fault has tested every service",
+        layer=ENVIRONMENT_LAYER,
+        verdict=Verdict.UNKNOWN if reasons else Verdict.PASS,
+        reason=f"no fault has tested {join_truncated(list(reasons))}" if reasons else "",
+        doubts=[Doubt(object=name, message=reason) for name, reason in reasons.items()],
+    )
+
+
+def session_code(run: Run, exit_code: int) -> int:
+    """Return the exit code of load tests or of a team's tests. They need not apply, but must not be `unknown`."""
+    verdicts = {each.verdict for each in run.controls}
+    if exit_code == EXIT_NOTHING_EVALUATED and verdicts == {Verdict.NOT_APPLICABLE}:
+        return 0
+    has_verdict = Verdict.UNKNOWN not in verdicts and (verdicts or run.passed_tests)
+    return worst_exit_code([exit_code, 0 if has_verdict else EXIT_NOTHING_EVALUATED])
+
+
+def complete(run: Run, obstacles: Sequence[Obstacle], notes: Sequence[str], declared: Collection[str] = ()) -> None:
+    """Add the notes to the run, and show what has not started as unknown. `declared` are the audit's services."""
+    plan = run.plan or PlanResult()
+    run.plan = replace(plan, notes=[*notes, *plan.notes])
+    run.controls += [_coverage_control(plan, declared)] if plan.tested else []
+    matrix = run.matrix or Matrix()
+    unstarted = {each.subject for each in obstacles}
+    rows = [row for row in matrix.rows if unstarted.isdisjoint(row.workloads) and not row.shared]  # those are kind's
+    gaps = [CoverageGap(name=each.subject, reason=each.explanation) for each in obstacles]
+    matrix = with_gap_rows(replace(matrix, rows=rows), gaps)
+    # The reports take the reason for a gap from the coverage of an audit, and any other from its cells.
+    run.matrix = replace(matrix, rows=[replace(row, gap=False) for row in matrix.rows])
+
+
+def missing_scenarios(planned: PlanResult, required: Collection[Scenario]) -> list[str]:
+    """Return a problem for each of the `required` scenarios that no fault has tested."""
+    tested = {each.subject.scenario for each in planned.tested}
+    return [f"no fault has tested the scenario {each.label}" for each in required if each not in tested]

@@ -1,0 +1,254 @@
+"""Runs `evenkeel run --environment`: from a repository to a tested application on kind, with one report."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import typer
+from msgspec.structs import replace
+
+from evenkeel.audit.header import profile_header
+from evenkeel.base import progress
+from evenkeel.base.inputs.limits import LimitError
+from evenkeel.base.profile import ProfileError, policy_file
+from evenkeel.base.result import model
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import PlanResult
+from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, worst_exit_code
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.context.settings import Settings, option_names
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.installer import Installer
+from evenkeel.chaos.prove import estimation
+from evenkeel.chaos.prove.plan_run import ENDING_ERRORS, PlanRun
+from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.safety import interrupt
+from evenkeel.cli import audit_output, environment_results, options, prove_runner, run_session, suite_runner
+from evenkeel.cli.disruption import build_settings
+from evenkeel.cli.environments import EnvironmentReader
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
+from evenkeel.cli.report_paths import run_directory
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.kind import kind
+from evenkeel.kube.clusters.kind.startup import Obstacle
+from evenkeel.kube.clusters.provider import ProviderUnavailableError
+from evenkeel.report import origin, runs, weaknesses, wording
+from evenkeel.report.environments import rows_of
+from evenkeel.report.writer import RunWriter
+from evenkeel.sources.declared import declaration as declarations
+from evenkeel.sources.declared import installation
+from evenkeel.sources.declared.installation import Installation
+from evenkeel.sources.model import SourceError
+from evenkeel.sources.selection import SelectionError, select_names
+
+AUTOSCALER_CONTROL = "ELA-13"
+REQUIRED_SCENARIOS = (Scenario.NODE, Scenario.CONTROL_PLANE)
+HERE = "."
+
+
+@dataclass(frozen=True, kw_only=True)
+class Request:
+    """The options of the command. `values` are those that the suites have too, by their names."""
+
+    reader: EnvironmentReader
+    values: Mapping[str, Any]
+    seconds: float
+    custom_suites: Sequence[Path]
+    keep: bool
+    show_all: bool
+    run_dir: Path | None
+
+
+def execute(request: Request) -> int:
+    """Test the environment, and return the exit code. Invalid input ends the command before a cluster is created."""
+    with exit_on_error(OSError, LimitError, SourceError, SelectionError, ProfileError):
+        name, planned = _plan(request)
+    with exit_on_error(ProviderUnavailableError, ClusterError):
+        kind.require_creatable()
+    audit = _audit(request)
+    since = Path(request.values["since"]) if request.values["since"] else None
+    with exit_on_error(OSError, runs.NoRunError):
+        provenance = origin.collect([HERE], request.values["approved_by"])
+        writer = RunWriter(run_directory(request.run_dir), provenance, since=since)
+        return _EnvironmentRun(request, name, planned, writer).execute(audit)
+
+
+def _plan(request: Request) -> tuple[str, Installation]:
+    policy_file.find_for_cluster(request.values["policy"])
+    declaration = declarations.find([Path(HERE)], request.reader.render_options(), request.values["policy"])
+    if declaration is None:
+        exit_with_error("no environment is declared in evenkeel.yaml; `evenkeel init .` proposes them")
+    name, *others = select_names(list(declaration.environments), request.reader.environment)
+    if others:
+        exit_with_error(f"--environment selects {', '.join([name, *others])}; name one")
+    return name, installation.plan(declaration, name)
+
+
+def _audit(request: Request) -> model.Run:
+    """Audit the environment as it is declared: the baseline describes that, and not kind's nodes or values."""
+    [environment] = request.reader.read([HERE], request.values["policy"])
+    given = {name: request.values[name] for name in options.EVALUATION_OPTIONS if name != "since"}
+    result = suite_runner.audit_environment(environment, options.to_arguments(manifests=HERE, **given))
+    if result.run is None or result.exit_code not in (0, EXIT_FAILED, EXIT_NOTHING_EVALUATED):
+        for error in result.reasons_for_stopping:
+            print_stderr(f"ERROR: {error}")
+        raise typer.Exit(result.exit_code)
+    _say(f"Audit of {environment.name}: {wording.headline(result.run)}")
+    return result.run
+
+
+@dataclass
+class _EnvironmentRun:
+    """The steps on the cluster. Each adds its results to the run, and its exit code with a reason to `_outcomes`."""
+
+    request: Request
+    name: str
+    installation: Installation
+    writer: RunWriter
+    _outcomes: list[tuple[int, str]] = field(default_factory=list)
+    _obstacles: Sequence[Obstacle] = ()
+    _notes: list[str] = field(default_factory=list)
+
+    def execute(self, audit: model.Run) -> int:
+        run = self.writer.run
+        run.cluster = model.Cluster(name=kind.CONTEXT, provider="kind", environment=self.name, declared=True)
+        run.profile, run.strict, run.matrix = audit.profile, audit.strict, audit.matrix
+        self._add(audit, "the audit", audit.summary.exit_code or 0)
+        self.writer.mark_as_latest()
+        try:
+            with (
+                interrupt.graceful_shutdown(),
+                progress.reporting_to(partial(_say, hanging=6)),
+                kind.new_cluster(self.request.keep, progress.report) as cluster,
+            ):
+                self._install(cluster)
+                self._test()
+        except KeyboardInterrupt:
+            self._outcomes.append((EXIT_INTERRUPTED, prove_runner.INTERRUPTED))
+        except (*ENDING_ERRORS, SourceError, LimitError, OSError, ValueError) as error:
+            run.problems.append(f"the run ended early: {error}")
+            self._outcomes.append((EXIT_NOTHING_EVALUATED, run.problems[-1]))
+        return self._conclude([row.name for row in rows_of(audit) if not (row.shared or row.gap)])
+
+    def _install(self, cluster: kind.KindCluster) -> None:
+        steps = [*self.installation.prerequisites, *self.installation.steps]
+        local = kind.load_local_images(cluster, {image for each in steps for image in each.images}, progress.report)
+        self._notes += [f"Images from this machine: {join_truncated(local)}."] if local else []
+        if jobs := [each.name for step in steps for each in step.documents if each.kind == "CronJob"]:
+            self._notes.append(f"CronJobs are not tested, nor whether they can start: {join_truncated(jobs)}.")
+        installer = Installer(self.installation, cluster, local, lambda each: _say(f"Can't start: {each}"))
+        self._obstacles = installer.install()
+        self.writer.run.controls.append(environment_results.start_control(self._obstacles))
+        if self._obstacles:
+            self._outcomes.append((EXIT_NOTHING_EVALUATED, "not all of the environment has started"))
+        self.writer.save()
+
+    def _test(self) -> None:
+        values = {**self.request.values, "cluster": "kind", "context": kind.CONTEXT, "kubeconfig": None}
+        values |= {"environment": self.name, "accept_outage": True}  # nobody else uses this cluster
+        settings = build_settings(
+            **{name: values[name] for name in values.keys() & option_names()},
+            run_dir=self.writer.directory,
+            dependencies_file=values["dependencies"],
+        )
+        settings = replace(settings, environment=self.name)
+        scope = Scope(namespaces=self.installation.namespaces, required=REQUIRED_SCENARIOS)
+        running = self._survey(settings, scope)
+        if not running:
+            self._outcomes.append((EXIT_NOTHING_EVALUATED, "no service runs that a fault could test"))
+            return
+        values |= {"controls": "", "since": ""}  # they are for the audit and the report
+        if values["app"] == options.REFERENCE_APP:
+            values["app"] = running[0]
+        self._drive_autoscalers(values)  # first, because the requests of the faults may scale a service up
+        self._prove(settings, scope)
+        if self.request.custom_suites:
+            progress.report("running your tests")
+            self._run_suites("your tests", values, (), self.request.custom_suites)
+
+    def _survey(self, settings: Settings, scope: Scope) -> list[str]:
+        """Record the cluster and its estimates, and return the applications that run, as for `--app`."""
+        with suppress(runner.UsageError):  # there is none
+            estimates = estimation.estimate(settings, scope)
+            run = self.writer.run
+            facts = msgspec.convert(estimates.snapshot.cluster, model.Cluster)
+            run.cluster = replace(facts, environment=self.name, declared=True)
+            run.profile = msgspec.convert(profile_header(settings.load_profile()), model.Profile)
+            run.matrix = replace(estimates.matrix, evaluated=False)
+            apps = (each.app for each in estimates.application.services.values() if not each.unsupported_reason)
+            return [f"{app.kind.lower()}/{app.namespace}/{app.name}" for app in apps]
+        self.writer.run.matrix = None
+        return []
+
+    def _drive_autoscalers(self, values: Mapping[str, Any]) -> None:
+        self._run_suites("the load test", {**values, "controls": AUTOSCALER_CONTROL}, ["elasticity"])
+        loads = self.writer.run.loads
+        left_out = [each for each in loads if each.verdict is model.Verdict.NOT_APPLICABLE]
+        for each in left_out:
+            self._notes.append(f"No load was sent to {each.target}: {each.reason}.")
+            _say(self._notes[-1])
+        self.writer.run.loads = [each for each in loads if each not in left_out]
+
+    def _prove(self, settings: Settings, scope: Scope) -> None:
+        try:
+            code, reason = prove_runner.measure(PlanRun(scope, settings, self.request.seconds), self.writer)
+        finally:
+            runner.clean_up(settings)
+        if code == EXIT_INTERRUPTED:
+            raise KeyboardInterrupt
+        self._outcomes.append((code, reason))
+        missing = environment_results.missing_scenarios(self.writer.run.plan or PlanResult(), scope.required)
+        self._outcomes += [(EXIT_NOTHING_EVALUATED, each) for each in missing]
+
+    def _run_suites(
+        self, title: str, values: Mapping[str, Any], layers: Sequence[str], folders: Sequence[Path] = ()
+    ) -> None:
+        session = run_session.run([*options.to_arguments(**values), "--capture=no"], layers, folders)
+        if session.writer is not None:
+            part = session.writer.run
+            self._add(part, title, environment_results.session_code(part, session.exit_code))
+        else:
+            self._outcomes.append((session.exit_code, f"{title} could not begin, for the reason given above"))
+        if session.exit_code == EXIT_INTERRUPTED:
+            raise KeyboardInterrupt
+
+    def _add(self, part: model.Run, title: str, code: int) -> None:
+        run = self.writer.run
+        run.controls += part.controls
+        run.passed_tests += part.passed_tests
+        run.experiments += part.experiments
+        run.loads += part.loads
+        run.problems += part.problems
+        outcome = wording.headline(part).rstrip(".") if part.controls else "none has run"
+        self._outcomes.append((code, f"{title}: {outcome}"))
+        self.writer.save()
+
+    def _conclude(self, declared: Sequence[str]) -> int:
+        run = self.writer.run
+        code = worst_exit_code(code for code, _ in self._outcomes)
+        reasons = "; ".join(reason for each, reason in self._outcomes if each)
+        environment_results.complete(run, self._obstacles, self._notes, declared)
+        if code not in (0, EXIT_FAILED, EXIT_INTERRUPTED) and not run.problems:
+            run.problems.append(reasons)  # so that no report says PASS
+        self.writer.finish(model.State.INTERRUPTED if code == EXIT_INTERRUPTED else model.State.FINISHED, code)
+        typer.echo(f"\n{audit_output.summary([run], show_all=self.request.show_all, all_command='The report')}")
+        found = weaknesses.of_run(run)
+        if found.to_fix:
+            typer.echo("To accept a weakness for now, add it below `findings:` in the baseline:")
+            typer.echo("\n".join(map(found.baseline_line, found.to_fix)))
+        typer.echo(f"Report: {self.writer.report_path}")
+        for error in self.writer.errors:
+            print_stderr(f"ERROR: {error}")
+        if code:
+            typer.echo(wrap_to_terminal(f"Exit code {code}: {reasons}."))
+        return run.summary.exit_code or code
+
+
+def _say(text: str, hanging: int = 2) -> None:
+    print_stderr(wrap_to_terminal(text, hanging))

@@ -1,0 +1,47 @@
+"""Runs suites that may disrupt a cluster, with a line of progress for each fault instead of pytest's output."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from contextlib import redirect_stdout
+from dataclasses import dataclass
+from io import StringIO
+from pathlib import Path
+
+import pytest
+
+from evenkeel import plugin
+from evenkeel.cli import suite_runner
+from evenkeel.cli.custom_suites import CustomSuitesCheck
+from evenkeel.cli.run_progress import Progress
+from evenkeel.report import recorder
+from evenkeel.report.writer import RunWriter
+
+
+@dataclass(frozen=True)
+class Session:
+    """A pytest session that has ended. It has no `writer` if its options were rejected."""
+
+    exit_code: int
+    progress: Progress
+    writer: RunWriter | None
+
+
+def run(suite_args: Sequence[str], layers: Sequence[str], custom_suites: Sequence[Path] = ()) -> Session:
+    """Run pytest on the built-in suites of these layers, and on the user's directories."""
+    progress = Progress(sys.stdout)
+    folders = [str(folder.absolute()) for folder in custom_suites]
+    arguments = [
+        *suite_runner.conftest_options(folders),
+        "--no-summary",
+        "-pno:cacheprovider",
+        *(f"-p{part}" for part in plugin.PARTS),
+        *suite_args,
+    ]
+    with redirect_stdout(StringIO()) as of_pytest:
+        code = suite_runner.run_suites(progress, arguments, (*layers, *folders), [CustomSuitesCheck(custom_suites)])
+    if code == pytest.ExitCode.INTERNAL_ERROR:
+        sys.stderr.write(of_pytest.getvalue())
+    recorded = recorder.get_recorder(progress.config) if progress.config is not None else None
+    return Session(code, progress, recorded.writer if recorded is not None else None)

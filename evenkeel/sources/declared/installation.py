@@ -1,0 +1,141 @@
+"""Decides what is installed on kind for a declared environment, and by which program. Nothing here needs a cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from itertools import groupby
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource
+from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.kube.unstructured import mappings, text
+from evenkeel.sources import helm
+from evenkeel.sources.declared import rendering
+from evenkeel.sources.declared.declaration import Declaration
+from evenkeel.sources.model import Document, HelmValues, Manifest, SourceError
+from evenkeel.sources.reconcile import is_installer
+from evenkeel.sources.repository import Repository
+
+DEFAULT_NAMESPACE = "default"
+
+
+@dataclass(frozen=True)
+class Step:
+    """One `helm install` of `release`, or without one a `kubectl apply` of `documents`."""
+
+    name: str
+    documents: Sequence[Document]
+    gaps: Sequence[CoverageGap]
+    release: helm.Release | None = None
+
+    @property
+    def images(self) -> set[str]:
+        """The images of its containers, and those that its custom resources name under a key `image`."""
+        return {each["image"] for document in self.documents for each in containers(document.content)}
+
+    @property
+    def always_pulled(self) -> set[str]:
+        """Those of its images for which the kubelet asks the registry even if the node has them.
+
+        Source: Kubernetes documentation, "Images", "Default image pull policy".
+        """
+        found = (each for document in self.documents for each in containers(document.content))
+        return {each["image"] for each in found if (each.get("imagePullPolicy") or _default_policy(each)) == "Always"}
+
+    @property
+    def has_webhook(self) -> bool:
+        """Whether it adds an admission webhook, which rejects objects until its pods run."""
+        return any(each.kind.endswith("WebhookConfiguration") for each in self.documents)
+
+
+@dataclass(frozen=True)
+class Installation:
+    """The steps in order. Each prerequisite must start before the next step. Only `namespaces` are tested."""
+
+    repository: Repository
+    prerequisites: Sequence[Step]
+    steps: Sequence[Step]
+    namespaces: Sequence[str]
+
+
+def plan(declaration: Declaration, name: str) -> Installation:
+    """Render an environment with its settings for kind.
+
+    Raises:
+        SourceError: A source does not exist or is a dump, or the environment has nothing to test.
+        LimitError: The input exceeds a limit.
+    """
+    declared = declaration.environments[name]
+    sources = declared.sources_on_kind
+    if any(each.dump for each in (*declared.kind.prerequisites, *sources)):
+        raise SourceError(f"environment {name}: a dump can't be installed; declare manifests under `kind.sources`")
+
+    def step(environment: DeclaredEnvironment) -> Step:
+        return _step(Declaration(declaration.repository, {name: environment}, declaration.policy), name)
+
+    prerequisites = [step(DeclaredEnvironment(sources=(each,))) for each in declared.kind.prerequisites]
+    destination = "" if declared.kind.sources else declared.destination
+    steps = [step(replace(declared, sources=each, destination=destination)) for each in _batches(sources)]
+    namespaces = sorted(filter(declared.has_namespace, _namespaces(steps, prerequisites)))
+    if not namespaces:
+        reasons = (f"{gap.name}: {gap.reason}" for each in steps for gap in each.gaps)
+        raise SourceError(f"environment {name} has no workload to test: {next(reasons, 'check its declaration')}")
+    return Installation(declaration.repository, prerequisites, steps, namespaces)
+
+
+def _namespaces(steps: Sequence[Step], prerequisites: Sequence[Step]) -> set[str]:
+    """Return those with containers, and those in which an operator may start some for a custom resource."""
+    documents = [document for each in steps for document in each.documents]
+    custom = {each.namespace for each in documents if "." in each.group and not each.group.endswith(".k8s.io")}
+    custom -= {"", *(each.namespace for step in prerequisites for each in step.documents if each.kind != "Secret")}
+    return custom | {each.namespace or DEFAULT_NAMESPACE for each in documents if any(containers(each.content))}
+
+
+def _batches(sources: Sequence[DeclaredSource]) -> Iterator[tuple[DeclaredSource, ...]]:
+    """Keep the sources between charts together, because their GitOps resources may refer to each other."""
+    for is_chart, group in groupby(sources, key=lambda source: bool(source.chart)):
+        batch = tuple(group)
+        yield from [(each,) for each in batch] if is_chart else [batch]
+
+
+def _step(declaration: Declaration, name: str) -> Step:
+    declared = declaration.environments[name]
+    rendered = rendering.documents(declaration, name)
+    label = rendering.describe(declared)
+    own = [each for each in rendered.documents if not _is_for_gitops(each)]
+    is_plain_chart = declared.sources[0].chart and not declared.destination and len(own) == len(rendered.documents)
+    releases = (layer.release for each in own for layer in each.layers if isinstance(layer, HelmValues))
+    if is_plain_chart and isinstance(release := next(releases, None), helm.Release):
+        with_hooks = helm.in_namespace(helm.template(declaration.repository, release).documents, release.namespace)
+        with_hooks = [each for each in with_hooks if _is_part_of_installation(each)]
+        return Step(label, with_hooks, rendered.gaps, release)
+    return Step(label, own, rendered.gaps)
+
+
+def _is_part_of_installation(document: Document) -> bool:
+    events = helm.hook_events(document.content)
+    return not events or not events.isdisjoint({"pre-install", "post-install"})
+
+
+def _is_for_gitops(document: Document) -> bool:
+    """Their objects are applied directly. A controller would install another commit, perhaps into a real cluster."""
+    is_project = (document.group, document.kind) == ("argoproj.io", "AppProject")
+    return is_installer(document) or is_project or document.group.endswith(".toolkit.fluxcd.io")
+
+
+def _default_policy(container: Manifest) -> str:
+    tag = container["image"].rpartition("/")[2].partition(":")[2]
+    return "Always" if tag in ("", "latest") else "IfNotPresent"
+
+
+def containers(value: Manifest) -> Iterator[Manifest]:
+    """Yield the mappings within an object that name an image."""
+    if text(value, "kind") in ("ConfigMap", "Secret", "CustomResourceDefinition"):
+        return
+    if isinstance(value.get("image"), str):
+        yield value
+    for child in value.values():
+        for each in [child] if isinstance(child, dict) else mappings(child):
+            yield from containers(each)

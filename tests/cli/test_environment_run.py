@@ -1,0 +1,145 @@
+"""`evenkeel run --environment` installs what is declared, only into its own cluster, and passes only what it tested."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from evenkeel.base.profile import ProfileError
+from evenkeel.base.result import model
+from evenkeel.base.result import plan as plans
+from evenkeel.base.result.model import Verdict
+from evenkeel.base.result.verdict import decide
+from evenkeel.chaos.installer import rejections
+from evenkeel.chaos.load.load_block import LoadTestError
+from evenkeel.chaos.load.own_service import MAX_RATE, next_rate
+from evenkeel.cli.environment_results import complete, session_code
+from evenkeel.kube.clusters.kind.startup import Cause
+from evenkeel.kube.objects.workload import Deployment
+from evenkeel.sources.declared import declaration, installation
+from evenkeel.sources.repository import RenderOptions
+from tests.sources.test_declared import SHOP, WEB
+from tests.sources.test_environments import deployment, read, write
+from tests.sources.test_gating import ROBUST
+from tests.sources.test_proposals import flux_bootstrap
+
+SECRET = "{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: hunter2hunter2}}"
+HOOK = """{apiVersion: v1, kind: Pod, metadata: {name: migrate, annotations: {helm.sh/hook: pre-install}},
+spec: {containers: [{name: a, image: "migrate:1"}]}}"""
+COMMAND = "--cluster=kind --environment=staging --allow-disruption"
+
+
+def plan(root: Path, environment: str, files: dict[str, str]) -> installation.Installation:
+    write(root, files | {".git/HEAD": "", "evenkeel.yaml": f"environments: {{staging: {environment}}}"})
+    found = declaration.find([root], RenderOptions())
+    assert found is not None
+    return installation.plan(found, "staging")
+
+
+def test_values_for_kind_reach_helm_and_not_the_audit(tmp_path: Path) -> None:
+    environment = "{chart: shop, release: web, namespace: a, set: {web.count: 5}, kind: {set: {web.count: 2}}}"
+    planned = plan(tmp_path, environment, SHOP | {"shop/templates/hook.yaml": HOOK})
+    [step] = planned.steps
+    assert step.release is not None
+    assert (step.release.set_values, planned.namespaces) == (("web.count=2",), ["a"])
+    assert "migrate:1" in step.images
+    assert [each.spec.replicas for each in read(tmp_path)[0].snapshot.list_objects(Deployment)] == [5]
+
+
+def test_sources_for_kind_replace_the_others_and_prerequisites_are_not_tested(tmp_path: Path) -> None:
+    files = {"a.yaml": WEB, "b.yaml": deployment("small"), "db.yaml": HOOK}
+    kind = "{sources: [{files: b.yaml}], prerequisites: [{files: db.yaml, namespace: cloud}]}"
+    planned = plan(tmp_path, f"{{files: a.yaml, kind: {kind}}}", files)
+    steps = (*planned.prerequisites, *planned.steps)
+    assert [each.name for step in steps for each in step.documents] == ["migrate", "small"]
+    assert "cloud" not in planned.namespaces
+
+
+def test_a_gitops_resource_is_replaced_by_what_it_installs(tmp_path: Path) -> None:
+    files = {"c/sync.yaml": flux_bootstrap("c"), "c/web.yaml": WEB}
+    assert [each.kind for each in plan(tmp_path, "{flux: c}", files).steps[0].documents] == ["Deployment"]
+
+
+def test_values_for_kind_are_refused_without_a_chart(tmp_path: Path) -> None:
+    with pytest.raises(ProfileError):
+        plan(tmp_path, "{files: a.yaml, kind: {set: {a: 1}}}", {"a.yaml": WEB})
+
+
+@pytest.mark.parametrize(
+    ("errors", "cause"),
+    [
+        ('no matches for kind "Widget" in version "a.io/v1"\nensure CRDs are installed first', Cause.DEFINITION),
+        ('Warning: old\nThe Secret "db" is invalid: Invalid value: "hunter2hunter2"', Cause.REJECTED),
+        ("", Cause.REJECTED),
+    ],
+)
+def test_a_failed_installer_gives_an_obstacle_without_secrets(tmp_path: Path, errors: str, cause: Cause) -> None:
+    [step] = plan(tmp_path, "{files: k8s}", {"k8s/a.yaml": WEB, "k8s/b.yaml": SECRET}).steps
+    [obstacle] = rejections(step, errors)
+    assert obstacle.cause is cause
+    assert "hunter2" not in str(obstacle)
+
+
+@pytest.mark.parametrize(
+    ("verdicts", "given", "code"),
+    [([Verdict.NOT_APPLICABLE], 5, 0), ([Verdict.UNKNOWN], 0, 5), ([Verdict.FAIL], 1, 1), ([], 0, 5)],
+)
+def test_tests_that_are_unknown_or_all_skipped_do_not_pass(verdicts: list[Verdict], given: int, code: int) -> None:
+    controls = [model.Control(id="ELA-13", title="", verdict=each) for each in verdicts]
+    assert session_code(model.Run(id="", started=model.timestamp(), controls=controls), given) == code
+
+
+@pytest.mark.parametrize("is_installed", [True, False])
+def test_a_service_that_no_fault_has_tested_prevents_a_pass(is_installed: bool) -> None:
+    tested = plans.Tested(subject=plans.Subject("shop/db"), at=model.timestamp(), verdict=Verdict.PASS, revision="")
+    untested = plans.Untested(plans.Subject("shop/web"), plans.Omission.UNSUPPORTED, "")
+    planned = plans.PlanResult(tested=[tested], untested=[untested] if is_installed else [])
+    result = model.Run(id="", started=tested.at, state=model.State.FINISHED, plan=planned)
+    complete(result, [], [], [] if is_installed else ["shop/web"])
+    assert decide(result).verdict is Verdict.UNKNOWN
+
+
+def test_the_rate_grows_towards_the_cpu_target_and_ends_at_its_limit() -> None:
+    assert [next_rate(10, 0.5), next_rate(10, 0), next_rate(100, 0.01)] == [30, 100, MAX_RATE]
+    with pytest.raises(LoadTestError):
+        next_rate(MAX_RATE, 0.5)
+
+
+def run(root: Path, arguments: str, clusters: str = "") -> tuple[int, list[str]]:
+    """Run the command with a `kind` that lists these clusters and can't create one. Return the calls that it got."""
+    script = f'#!/bin/sh\necho "$1 $KUBECONFIG" >> {root}/calls\necho {clusters}\n[ "$1" != create ]\n'
+    files = {"bin/kind": script, "bin/docker": "", "calls": "", "k8s/web.yaml": ROBUST}
+    plan(root, "{files: k8s}", files)
+    for program in (root / "bin").iterdir():
+        program.chmod(0o755)
+    variables = os.environ | {"PATH": f"{root}/bin:{os.environ['PATH']}", "KUBECONFIG": "users-own"}
+    command = [sys.executable, "-m", "evenkeel", "run", *arguments.split(), "--run-dir=out"]
+    code = subprocess.run(command, cwd=root, env=variables, timeout=120, check=False).returncode
+    return code, (root / "calls").read_text().splitlines()
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize(
+    ("arguments", "clusters"),
+    [
+        (COMMAND, "evenkeel"),
+        (f"{COMMAND} --context=kind-other", ""),
+        (COMMAND.replace("=kind", "=kubeconfig"), ""),
+        (COMMAND.replace("--allow-disruption", ""), ""),
+        (COMMAND.replace("staging", "stage"), ""),
+    ],
+)
+def test_nothing_is_created_or_deleted_for_an_invalid_request(tmp_path: Path, arguments: str, clusters: str) -> None:
+    code, calls = run(tmp_path, arguments, clusters)
+    assert (code, [each for each in calls if not each.startswith("get")]) == (4, [])
+
+
+@pytest.mark.integration
+def test_a_run_without_its_cluster_is_unknown_and_leaves_the_users_kubeconfig_alone(tmp_path: Path) -> None:
+    code, calls = run(tmp_path, COMMAND, "other")
+    assert (code, model.decode((tmp_path / "out/run.json").read_bytes()).summary.verdict) == (5, Verdict.UNKNOWN)
+    assert [each.split()[0] for each in calls if "users-own" not in each] == ["get", "create", "delete"]
