@@ -22,6 +22,7 @@ from evenkeel.kube.clusters.kind.startup import Cause
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.sources.declared import declaration, installation
 from evenkeel.sources.repository import RenderOptions
+from tests.sources.conftest import renderers  # noqa: F401
 from tests.sources.test_declared import SHOP, WEB
 from tests.sources.test_environments import deployment, read, write
 from tests.sources.test_gating import ROBUST
@@ -40,6 +41,8 @@ def plan(root: Path, environment: str, files: dict[str, str]) -> installation.In
     return installation.plan(found, "staging")
 
 
+@pytest.mark.integration
+@pytest.mark.usefixtures("renderers")
 def test_values_for_kind_reach_helm_and_not_the_audit(tmp_path: Path) -> None:
     environment = "{chart: shop, release: web, namespace: a, set: {web.count: 5}, kind: {set: {web.count: 2}}}"
     planned = plan(tmp_path, environment, SHOP | {"shop/templates/hook.yaml": HOOK})
@@ -59,9 +62,19 @@ def test_sources_for_kind_replace_the_others_and_prerequisites_are_not_tested(tm
     assert "cloud" not in planned.namespaces
 
 
+@pytest.mark.integration
+@pytest.mark.usefixtures("renderers")
 def test_a_gitops_resource_is_replaced_by_what_it_installs(tmp_path: Path) -> None:
     files = {"c/sync.yaml": flux_bootstrap("c"), "c/web.yaml": WEB}
     assert [each.kind for each in plan(tmp_path, "{flux: c}", files).steps[0].documents] == ["Deployment"]
+
+
+@pytest.mark.integration
+@pytest.mark.usefixtures("renderers")
+def test_values_for_kind_leave_the_files_beside_a_chart_alone(tmp_path: Path) -> None:
+    environment = "{sources: [{chart: shop}, {files: a.yaml}], kind: {set: {web.count: 2}}}"
+    steps = plan(tmp_path, environment, SHOP | {"a.yaml": WEB}).steps
+    assert [each.release is not None for each in steps] == [True, False]
 
 
 def test_values_for_kind_are_refused_without_a_chart(tmp_path: Path) -> None:

@@ -23,6 +23,7 @@ class Caveat(Enum):
 
     FAILED_WHILE_SLOW = auto()
     ONLY_REACHED = auto()  # health checks were all that the service and its callers were sent
+    OTHER_SERVICES = auto()  # its pods have a Service that got no request
     PROBE_NOT_AWAITED = auto()
     NO_CRASH = auto()
 
@@ -91,6 +92,9 @@ def caveats(application: Application, trial: Trial, subject: Subject) -> Iterato
     if subject.stage is Stage.SLOW and causes.needing(trial, subject.service):
         yield Caveat.FAILED_WHILE_SLOW
     service = application.services[subject.service]
+    probed = {each.target.service for each in trial.requests if each.target is not None}
+    if len(service.aliases) > 1 and service.aliases - service.headless - probed:
+        yield Caveat.OTHER_SERVICES
     if subject.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service):
         yield Caveat.PROBE_NOT_AWAITED
     if subject.scenario is Scenario.POD:

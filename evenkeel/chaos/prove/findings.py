@@ -115,8 +115,8 @@ class Findings:
         return replace(estimates, rows=rows, evaluated=False)  # only the tested cells decide the verdict
 
     def _final_cell(self, row: Row, estimate: Cell) -> Cell:
-        if estimate.effect is Effect.OK and row.name in self._unsteady - self._steady:
-            return replace(estimate, effect=Effect.UNKNOWN, reason=NEVER_RESPONDED)
+        if estimate.effect in (Effect.OK, Effect.PART) and row.name in self._unsteady - self._steady:
+            return Cell(scenario=estimate.scenario, effect=Effect.UNKNOWN, reason=NEVER_RESPONDED)
         cell = self._measured_cells.get(Subject(row.name, estimate.scenario), estimate)
         return at_least_as_measured(row, cell, self._results)
 
@@ -145,10 +145,13 @@ class Findings:
         for subject in dict.fromkeys([*fault.subjects, *(each.subject for each in sightings)]):
             seen = [each for each in sightings if each.subject == subject]
             if subject in fault.subjects:
-                doubts = [each.doubt for each in outcomes if each.subject == subject]
+                doubts = [limits.doubt(application, each) for each in outcomes if each.subject == subject]
                 self._conclude(application, trial, subject, seen, doubts)
             else:
                 self.suspect(application, seen)
+        in_vain = [self.unmeasured.get(each) for each in fault.subjects if each.service in trial.unsteady]
+        if result.verdict is PASS and len(omissions := list(filter(None, in_vain))) == len(fault.subjects):
+            self._results[-1] = replace(self._results[-1], verdict=UNKNOWN, reason=omissions[0].reason)
 
     def suspect(self, application: Application, sightings: Iterable[Sighting]) -> None:
         """Add what the latest fault has shown for the first time, so that its fault is repeated alone."""

@@ -8,7 +8,7 @@ from math import inf
 from msgspec.structs import replace
 
 from evenkeel.base.result.baseline_line import OUTAGE_JITTER_S
-from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.matrix import Cell, Scenario
 from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove.comparison import CellOutcome
@@ -34,7 +34,9 @@ def exceeded(
         evidence = f"{impact.share:.0%} of its requests fail for {impact.seconds:.1f} s if {condition}"
         evidence += f"; the limit is {limit_s:g} s"
         is_predicted = outcome.measurement.estimate.exceeds_limit
-        is_known = _is_in_baseline(application, outcome)
+        seconds = None if impact.cut_short else impact.seconds
+        measured = replace(outcome.cell, effect=impact.effect, seconds=seconds, share=impact.share, blocked=False)
+        is_known = _is_in_baseline(application, name, measured)
         suspects = application.suspects(fault, "" if fault.hits_nodes else name)
         for target in sorted(suspects):
             blamed = name if fault.hits_nodes else target
@@ -75,14 +77,17 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                 )
 
 
-def _is_in_baseline(application: Application, outcome: CellOutcome) -> bool:
+def doubt(application: Application, outcome: CellOutcome) -> str:
+    """Return why the cell may still exceed its limit. That is no news if the baseline accepts its estimate."""
+    is_estimated = outcome.measurement is not None and outcome.cell.exceeds_limit
+    return "" if is_estimated and _is_in_baseline(application, outcome.subject.service, outcome.cell) else outcome.doubt
+
+
+def _is_in_baseline(application: Application, service: str, cell: Cell) -> bool:
     """Return whether an audit has recorded this outage, also if it only thought it possible."""
-    assert outcome.measurement is not None
-    impact = outcome.measurement.impact
-    at_least_s = None if impact.cut_short else max(0.0, impact.seconds - OUTAGE_JITTER_S)
-    cell = replace(outcome.cell, effect=impact.effect, seconds=at_least_s, share=impact.share, allowed_s=None)
-    measured = replace(cell, possible=True, chain=[], blocked=False)
-    return application.debt.for_cell(outcome.subject.service, measured) is not None
+    at_least_s = None if cell.seconds is None else max(0.0, cell.seconds - OUTAGE_JITTER_S)
+    lower_bound = replace(cell, seconds=at_least_s, allowed_s=None, possible=True, chain=[])
+    return application.debt.for_cell(service, lower_bound) is not None
 
 
 def _weakness(application: Application, service: str, evidence: str, seconds: dict[str, float]) -> Weakness:

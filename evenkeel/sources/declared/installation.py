@@ -8,7 +8,7 @@ from itertools import groupby
 
 from msgspec.structs import replace
 
-from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource
+from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource, OnKind
 from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.unstructured import mappings, text
 from evenkeel.sources import helm
@@ -77,7 +77,9 @@ def plan(declaration: Declaration, name: str) -> Installation:
 
     prerequisites = [step(DeclaredEnvironment(sources=(each,))) for each in declared.kind.prerequisites]
     destination = "" if declared.kind.sources else declared.destination
-    steps = [step(replace(declared, sources=each, destination=destination)) for each in _batches(sources)]
+    steps = [
+        step(replace(declared, sources=each, destination=destination, kind=OnKind())) for each in _batches(sources)
+    ]
     namespaces = sorted(filter(declared.has_namespace, _namespaces(steps, prerequisites)))
     if not namespaces:
         reasons = (f"{gap.name}: {gap.reason}" for each in steps for gap in each.gaps)

@@ -445,3 +445,22 @@ def test_a_service_that_never_responded_is_not_estimated_to_be_ok() -> None:
     run = Rehearsal(PAIR, ROLLOUT).run(shows(requests(API), unsteady={WEB}))
     matrix = run.findings.with_measurements(Matrix(rows=[PAIR.services[name].row for name in (WEB, API)]))
     assert [row.cells[0].effect for row in matrix.rows] == [Effect.UNKNOWN, Effect.OK]
+
+
+def test_a_fault_on_a_service_that_fails_already_does_not_pass() -> None:
+    run = Rehearsal(ALONE, ROLLOUT).run(shows(unsteady={WEB}))
+    assert [each.verdict for each in run.findings.experiments] == [Verdict.UNKNOWN]
+
+
+@pytest.mark.parametrize(("recorded_s", "code"), [(300, 0), (30, 5)])
+def test_a_possible_outage_that_did_not_happen_is_no_doubt_if_the_baseline_has_it(recorded_s: int, code: int) -> None:
+    pod = cell(Scenario.POD, Effect.OUT, seconds=300, allowed_s=5, possible=True)
+    entry = ServiceEntry(WEB, impact={"pod": Impact(Effect.OUT, possible=True, seconds=recorded_s)}, expires=date.max)
+    shop = dataclasses.replace(application(service(WEB, pod)), debt=Debt(Baseline(version=1, services=(entry,))))
+    assert Rehearsal(shop, Scenario.POD).run(shows(requests(WEB))).exit_code == code
+
+
+def test_a_second_service_that_got_no_request_is_pointed_out() -> None:
+    web = dataclasses.replace(ALONE.services[WEB], aliases=frozenset({WEB, "shop/public"}))
+    run = Rehearsal(application(web), ROLLOUT).run(shows(requests(WEB)))
+    assert (Caveat.OTHER_SERVICES, WEB) in run.findings.caveats
