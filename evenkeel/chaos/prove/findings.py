@@ -149,8 +149,9 @@ class Findings:
                 self._conclude(application, trial, subject, seen, doubts)
             else:
                 self.suspect(application, seen)
-        in_vain = [self.unmeasured.get(each) for each in fault.subjects if each.service in trial.unsteady]
-        if result.verdict is PASS and len(omissions := list(filter(None, in_vain))) == len(fault.subjects):
+        in_vain = (each for each in fault.subjects if each.service in trial.unsteady)
+        omissions = [self.unmeasured[each] for each in in_vain if each in self.unmeasured]
+        if result.verdict is PASS and 0 < len(omissions) == len(fault.subjects):
             self._results[-1] = replace(self._results[-1], verdict=UNKNOWN, reason=omissions[0].reason)
 
     def suspect(self, application: Application, sightings: Iterable[Sighting]) -> None:
