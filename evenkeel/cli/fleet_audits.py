@@ -10,7 +10,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor, as_completed
+from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -116,22 +116,24 @@ def audit_all(members: Sequence[Member], options: Sequence[str], base: Path, par
     Ctrl-C or SIGTERM kills the running audits; the result then lacks the unfinished clusters.
     """
     results: list[ClusterResult] = []
-    with interrupt.graceful_shutdown(), ThreadPoolExecutor(parallelism) as pool:
-        running = [pool.submit(_audit_member, member, options, base) for member in members]
-        try:
-            for future in as_completed(running):
-                result = future.result()
+    # A signal must not raise an exception here: within `submit`, it would lose an audit that has started.
+    with interrupt.collected_signals() as signals, ThreadPoolExecutor(parallelism) as pool:
+        pending = {pool.submit(_audit_member, member, options, base) for member in members}
+        while pending:
+            done, pending = wait(pending, POLL_INTERVAL_S, FIRST_COMPLETED)
+            if signals:
+                break
+            for result in (audit.result() for audit in done):
                 results.append(result)
                 print_stderr(
                     f"{len(results)} of {len(members)}  {result.cluster}: {result.error or result.verdict.value}"
                 )
-        except interrupt.Interrupted:
-            pool.shutdown(wait=False, cancel_futures=True)
-            while not all(audit.done() for audit in running):  # one may just be starting
-                for process in psutil.Process().children():
-                    with suppress(psutil.Error):
-                        process.kill()
-                time.sleep(POLL_INTERVAL_S)
+        pool.shutdown(wait=False, cancel_futures=True)
+        while not all(audit.done() for audit in pending):  # one may just be starting
+            for process in psutil.Process().children():
+                with suppress(psutil.Error):
+                    process.kill()
+            time.sleep(POLL_INTERVAL_S)
     return results
 
 

@@ -288,7 +288,7 @@ def test_a_kind_cluster_is_created_and_deleted_only_for_tests_that_need_it(
 ) -> None:
     commands = []
 
-    def create(_: object) -> None:
+    def create(*_: object) -> None:
         commands.append("create")
         Path("kubeconfig").write_text(json.dumps(kubeconfig.document("kind-evenkeel", {"server": api.url}, {})))
 

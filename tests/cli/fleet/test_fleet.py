@@ -19,7 +19,7 @@ import pytest
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import Verdict
 from evenkeel.cli import fleet_text
-from evenkeel.cli.fleet_audits import ClusterResult, Member, ServiceCounts, default_parallelism
+from evenkeel.cli.fleet_audits import ClusterResult, Member, ServiceCounts, audit_all, default_parallelism
 from tests.adversarial.input import hostile_server
 from tests.processes import wait_for_exit
 
@@ -119,6 +119,18 @@ def test_sigterm_stops_all_audit_subprocesses(kubeconfigs: Path, tmp_path: Path)
     assert process.wait(60) == 2
     for audit in audits:
         wait_for_exit(audit, 60)
+
+
+def test_a_signal_while_the_audits_are_being_started_ends_them(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    class Members(list[Member]):
+        def __iter__(self) -> Iterator[Member]:
+            yield Member("first")
+            signal.raise_signal(signal.SIGTERM)
+            yield Member("second")
+
+    monkeypatch.setattr("evenkeel.cli.fleet_audits._audit_member", lambda *_: ClusterResult(cluster="any"))
+    monkeypatch.setattr(psutil.Process, "children", lambda _: [])  # those of other tests must live
+    assert audit_all(Members(), [], tmp_path, 1) == []
 
 
 def test_shards_cover_every_cluster_exactly_once(tmp_path: Path) -> None:
