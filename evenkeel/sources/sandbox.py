@@ -16,6 +16,7 @@ from typing import Any
 
 from evenkeel.base.inputs import bounded_file, programs
 from evenkeel.base.inputs.limits import (
+    MAX_HELM_CPU_S,
     MAX_RENDER_FILES,
     MAX_RENDER_MIB,
     MIB,
@@ -155,8 +156,11 @@ def run(
         ProgramError: The program failed.
         SourceError: The program is missing, or exceeded a limit.
     """
+    max_cpu = MAX_HELM_CPU_S if program == "helm" else None
     try:
-        output = programs.run(executable(program), arguments, directory, network=network, variables=variables)
+        output = programs.run(
+            executable(program), arguments, directory, network=network, variables=variables, max_cpu=max_cpu
+        )
         text = output.read_text("utf-8", errors="replace")
         check_length([text])
     except programs.ExitError as error:

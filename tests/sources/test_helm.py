@@ -199,11 +199,12 @@ def test_an_error_names_the_template_and_quotes_no_secret(tmp_path: Path) -> Non
     ("variable", "value", "template"),
     [
         ("EVENKEEL_RENDER_S", 1, "{{ range $i := until 99999 }}{{ range $.Values.many }}{{ end }}{{ end }}"),
+        ("EVENKEEL_HELM_S", 1, '{{ range until 80 }}\n---\na: [{{ repeat 400000 "{}," }}]{{ end }}'),
         ("EVENKEEL_RENDER_MEMORY_MIB", 200, '{{ repeat 9000000000 "x" | len }}'),
         ("EVENKEEL_RENDER_MIB", 1, 'kind: A\ndata: {{ repeat 1100000 "x" }}'),
         ("EVENKEEL_RENDER_FILES", 2, ""),
     ],
-    ids=["time", "memory", "output", "files"],
+    ids=["time", "cpu", "memory", "output", "files"],
 )
 def test_a_hostile_chart_is_stopped_at_a_limit(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, variable: str, value: int, template: str

@@ -66,11 +66,13 @@ def run(
     network: bool = False,
     variables: Mapping[str, str] | None = None,
     max_output: Limit = MAX_RENDER_MIB,
+    max_cpu: Limit | None = None,
 ) -> Path:
     """Run a program in a `workspace`, and return the file that holds its output until the next run there.
 
     With `network`, it gets the user's proxy settings. `variables` are for a program that the user allowed to read the
-    environment and to start others: it also gets the user's PATH, but no kubeconfig. `max_output` is in MiB.
+    environment and to start others: it also gets the user's PATH, but no kubeconfig. `max_output` is in MiB, and
+    `max_cpu` in seconds.
 
     Raises:
         ExitError: The program failed.
@@ -95,7 +97,7 @@ def run(
             )
     except (OSError, ValueError) as error:
         raise OSError(f"{name} could not be started: {getattr(error, 'strerror', None) or error}") from error
-    _wait_within_limits(name, process, [stdout_file, stderr_file], max_output)
+    _wait_within_limits(name, process, [stdout_file, stderr_file], max_output, max_cpu)
     if process.returncode == 0:
         return stdout_file
     message = stderr_file.read_bytes()[-_MAX_ERROR_BYTES:].decode(errors="replace")
@@ -134,7 +136,7 @@ def _with_variables(isolated: dict[str, str], variables: Mapping[str, str] | Non
 
 
 def _wait_within_limits(
-    name: str, process: subprocess.Popen[bytes], outputs: Sequence[Path], max_output: Limit
+    name: str, process: subprocess.Popen[bytes], outputs: Sequence[Path], max_output: Limit, max_cpu: Limit | None
 ) -> None:
     # `Popen.wait` with a timeout polls, which would add up to half to the time of a typical run.
     waiter = threading.Thread(target=process.wait, daemon=True)
@@ -149,7 +151,10 @@ def _wait_within_limits(
                 return
             if time.monotonic() > deadline:
                 raise RENDER_TIMEOUT_S.exceeded(f"{name} took more than")
-            if _resident_bytes(process.pid) > MAX_RENDER_MEMORY_MIB.value * MIB:
+            resident_bytes, cpu_s = _usage(process.pid)
+            if max_cpu is not None and cpu_s > max_cpu.value:
+                raise max_cpu.exceeded(f"{name} needed more than")
+            if resident_bytes > MAX_RENDER_MEMORY_MIB.value * MIB:
                 raise MAX_RENDER_MEMORY_MIB.exceeded(f"{name} needed more than")
     finally:
         if waiter.is_alive():
@@ -158,8 +163,11 @@ def _wait_within_limits(
             waiter.join()
 
 
-def _resident_bytes(pid: int) -> int:
+def _usage(pid: int) -> tuple[int, float]:
+    """Return the resident bytes and the CPU seconds of a process."""
     try:
-        return int(psutil.Process(pid).memory_info().rss)
+        process = psutil.Process(pid)
+        times = process.cpu_times()
+        return process.memory_info().rss, times.user + times.system
     except psutil.Error:
-        return 0
+        return 0, 0.0
