@@ -8,7 +8,7 @@ import subprocess  # noqa: TID251 - Helm runs beside the watch, and needs the cl
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from evenkeel.base import progress
 from evenkeel.base.inputs import programs
@@ -20,13 +20,15 @@ from evenkeel.kube.clusters.kind.kind import kubectl
 from evenkeel.kube.clusters.kind.startup import Cause, Obstacle
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.sources import helm, redaction, sandbox, subcharts
-from evenkeel.sources.declared.installation import Installation, Step, containers
+from evenkeel.sources.declared.installation import Installation, Step, pod_containers
 from evenkeel.sources.model import Document, Manifest
 
 POLL_S = 2.0
 STEADY_S = 10.0
 """How long all must stay ready. A container without a probe is Ready until it crashes, and operators add workloads."""
 TIMEOUT_S = 1800.0
+API_TIMEOUT_S = 60.0
+"""How long reads may fail. Pulling and starting many images can stall etcd, which shares their disk."""
 _MISSING_DEFINITION = re.compile(r'no matches for kind "(\w+)" in version "([\w./-]+)"')
 _NO_ERROR = re.compile(r"Warning:|ensure CRDs|[WI]\d{4} |\s*$")
 
@@ -39,7 +41,6 @@ class Installer:
     cluster: Cluster
     local_images: Collection[str]
     announce: Callable[[Obstacle], None]
-    _obstacles: list[Obstacle] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         self._rest = Rest.for_cluster(self.cluster)
@@ -53,21 +54,21 @@ class Installer:
             SourceError: Helm is not installed.
         """
         prerequisites, steps = self.installation.prerequisites, self.installation.steps
+        obstacles = []
         for step in (*prerequisites, *steps):
             progress.report(f"installing {step.name}")
             for obstacle in self._install(step):
-                self._obstacles.append(obstacle)
+                obstacles.append(obstacle)
                 self.announce(obstacle)
             if step in prerequisites or step.has_webhook or step is steps[-1]:
                 self._wait()
-        return [*self._watch.obstacles(), *self._obstacles]
+        return [*self._watch.obstacles(), *obstacles]
 
     def _install(self, step: Step) -> Iterator[Obstacle]:
         yield from (Obstacle(gap.name, Cause.NOT_RENDERED, gap.reason) for gap in step.gaps)
-        own = {each.name for each in step.documents if each.kind == "Namespace"}
-        for name in sorted({each.namespace for each in step.documents} - own - {""}):
+        for metadata in _namespaces_to_create(step):
             with suppress(RestError):  # it exists, or else its objects are rejected
-                self._rest.post("/api/v1/namespaces", {"metadata": {"name": name}})
+                self._rest.post("/api/v1/namespaces", {"metadata": metadata})
         yield from self._apply(step) if step.release is None else self._install_release(step, step.release)
 
     def _apply(self, step: Step) -> Iterator[Obstacle]:
@@ -94,8 +95,8 @@ class Installer:
     def _with_local_images(self, manifest: Manifest) -> Manifest:
         """The kubelet would otherwise pull `latest` from its registry, and never run the image that was just built."""
         manifest = copy.deepcopy(manifest)
-        for container in containers(manifest):
-            if container["image"] in self.local_images and "name" in container:
+        for container in pod_containers(manifest):
+            if container["image"] in self.local_images:
                 container["imagePullPolicy"] = "IfNotPresent"
         return manifest
 
@@ -142,13 +143,30 @@ class Installer:
 
     def _observations(self) -> Iterator[float]:
         """Update the watch every few seconds, and yield the time."""
-        shown: list[str] = []
         for _ in attempts(TIMEOUT_S, POLL_S):
-            self._watch.update(startup.read(self._rest).pending(), now := time.monotonic())
-            awaited = sorted(self._watch.pending.keys() - self._watch.certain.keys())
-            if awaited and awaited != shown:
-                progress.report(f"waiting for {join_truncated(shown := awaited, 2)}")
+            self._watch.update(self._read().pending(), now := time.monotonic())
+            if awaited := sorted(self._watch.pending.keys() - self._watch.certain.keys()):
+                progress.report(f"waiting for {join_truncated(awaited, 2)}")
             yield now
+
+    def _read(self) -> startup.State:
+        for _ in attempts(API_TIMEOUT_S, POLL_S):
+            with suppress(RestError):
+                return startup.read(self._rest)
+        return startup.read(self._rest)
+
+
+def _namespaces_to_create(step: Step) -> Iterator[Manifest]:
+    """Yield the metadata of the namespaces that must exist before a step.
+
+    Helm stores a release in its namespace before it creates any object. If the chart has that Namespace too, Helm takes
+    over the existing one only if it is marked as a part of the release.
+    """
+    own = {each.name for each in step.documents if each.kind == "Namespace"}
+    yield from ({"name": name} for name in sorted({each.namespace for each in step.documents} - own - {""}))
+    if (release := step.release) is not None and release.namespace in own:
+        owner = {"meta.helm.sh/release-name": release.name, "meta.helm.sh/release-namespace": release.namespace}
+        yield {"name": release.namespace, "labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": owner}
 
 
 def rejections(step: Step, errors: str) -> list[Obstacle]:

@@ -32,7 +32,8 @@ def start_control(obstacles: Sequence[Obstacle]) -> Control:
 
 def _coverage_control(plan: PlanResult, declared: Collection[str]) -> Control:
     """Like a gap in an audit, a service that no fault has tested prevents a pass, and fails only a strict run."""
-    tested = {each.subject.service for each in plan.tested}
+    # On kind, a control-plane node runs no pod of the application.
+    tested = {each.subject.service for each in plan.tested if each.subject.scenario is not Scenario.CONTROL_PLANE}
     left_out = dict.fromkeys(declared, "it is declared, but does not run on kind under this name")
     left_out |= {each.subject.service: each.reason for each in plan.untested}
     reasons = {name: reason for name, reason in left_out.items() if name not in tested}
@@ -56,7 +57,7 @@ def session_code(run: Run, exit_code: int) -> int:
 
 
 def complete(run: Run, obstacles: Sequence[Obstacle], notes: Sequence[str], declared: Collection[str] = ()) -> None:
-    """Add the notes to the run, and show what has not started as unknown. `declared` are the audit's services."""
+    """Add the notes to the run, and show what has not started as unknown. `declared` must all be tested."""
     plan = run.plan or PlanResult()
     run.plan = replace(plan, notes=[*notes, *plan.notes])
     run.controls += [_coverage_control(plan, declared)] if plan.tested else []

@@ -113,6 +113,7 @@ class _EnvironmentRun:
     writer: RunWriter
     _outcomes: list[tuple[int, str]] = field(default_factory=list)
     _obstacles: Sequence[Obstacle] = ()
+    _expected: list[str] = field(default_factory=list)  # the services that a fault should test
     _notes: list[str] = field(default_factory=list)
 
     def execute(self, audit: model.Run) -> int:
@@ -120,6 +121,7 @@ class _EnvironmentRun:
         run.cluster = model.Cluster(name=kind.CONTEXT, provider="kind", environment=self.name, declared=True)
         run.profile, run.strict, run.matrix = audit.profile, audit.strict, audit.matrix
         self._add(audit, "the audit", audit.summary.exit_code or 0)
+        self._expected = [row.name for row in rows_of(audit) if not (row.shared or row.gap)]
         self.writer.mark_as_latest()
         try:
             with (
@@ -134,7 +136,7 @@ class _EnvironmentRun:
         except (*ENDING_ERRORS, SourceError, LimitError, OSError, ValueError) as error:
             run.problems.append(f"the run ended early: {error}")
             self._outcomes.append((EXIT_NOTHING_EVALUATED, run.problems[-1]))
-        return self._conclude([row.name for row in rows_of(audit) if not (row.shared or row.gap)])
+        return self._conclude()
 
     def _install(self, cluster: kind.KindCluster) -> None:
         steps = [*self.installation.prerequisites, *self.installation.steps]
@@ -163,6 +165,7 @@ class _EnvironmentRun:
         if not running:
             self._outcomes.append((EXIT_NOTHING_EVALUATED, "no service runs that a fault could test"))
             return
+        self._note_unsent_probes(settings)
         values |= {"controls": "", "since": ""}  # they are for the audit and the report
         if values["app"] == options.REFERENCE_APP:
             values["app"] = running[0]
@@ -182,17 +185,27 @@ class _EnvironmentRun:
             run.profile = msgspec.convert(profile_header(settings.load_profile()), model.Profile)
             run.matrix = replace(estimates.matrix, evaluated=False)
             apps = (each.app for each in estimates.application.services.values() if not each.unsupported_reason)
-            return [f"{app.kind.lower()}/{app.namespace}/{app.name}" for app in apps]
+            return [app.argument for app in apps]
         self.writer.run.matrix = None
         return []
+
+    def _note_unsent_probes(self, settings: Settings) -> None:
+        """A probe in a tested namespace may be mistyped. Any other is taken to be for another environment."""
+        defined = replace(settings, environment="").load_profile().probes
+        if absent := sorted(defined.keys() - settings.load_profile().probes.keys()):
+            self._note(f"No probe is sent to {join_truncated(absent)}: kind has no such Service.")
+        self._expected += [each for each in absent if each.partition("/")[0] in self.installation.namespaces]
+
+    def _note(self, text: str) -> None:
+        self._notes.append(text)
+        _say(text)
 
     def _drive_autoscalers(self, values: Mapping[str, Any]) -> None:
         self._run_suites("the load test", {**values, "controls": AUTOSCALER_CONTROL}, ["elasticity"])
         loads = self.writer.run.loads
         left_out = [each for each in loads if each.verdict is model.Verdict.NOT_APPLICABLE]
         for each in left_out:
-            self._notes.append(f"No load was sent to {each.target}: {each.reason}.")
-            _say(self._notes[-1])
+            self._note(f"No load was sent to {each.target}: {each.reason}.")
         self.writer.run.loads = [each for each in loads if each not in left_out]
 
     def _prove(self, settings: Settings, scope: Scope) -> None:
@@ -210,6 +223,8 @@ class _EnvironmentRun:
         self, title: str, values: Mapping[str, Any], layers: Sequence[str], folders: Sequence[Path] = ()
     ) -> None:
         session = run_session.run([*options.to_arguments(**values), "--capture=no"], layers, folders)
+        if skipped := session.progress.skipped_tests:
+            self._note(f"These tests were skipped: {join_truncated(skipped)}.")
         if session.writer is not None:
             part = session.writer.run
             self._add(part, title, environment_results.session_code(part, session.exit_code))
@@ -229,11 +244,11 @@ class _EnvironmentRun:
         self._outcomes.append((code, f"{title}: {outcome}"))
         self.writer.save()
 
-    def _conclude(self, declared: Sequence[str]) -> int:
+    def _conclude(self) -> int:
         run = self.writer.run
         code = worst_exit_code(code for code, _ in self._outcomes)
         reasons = "; ".join(reason for each, reason in self._outcomes if each)
-        environment_results.complete(run, self._obstacles, self._notes, declared)
+        environment_results.complete(run, self._obstacles, self._notes, self._expected)
         if code not in (0, EXIT_FAILED, EXIT_INTERRUPTED) and not run.problems:
             run.problems.append(reasons)  # so that no report says PASS
         self.writer.finish(model.State.INTERRUPTED if code == EXIT_INTERRUPTED else model.State.FINISHED, code)

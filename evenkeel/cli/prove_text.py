@@ -36,6 +36,7 @@ CAVEATS = {
     Caveat.FAILED_WHILE_SLOW: "Requests failed while a dependency was slow: {}. That does not fail the run.",
     Caveat.ONLY_REACHED: "Only shown to be reachable, not to work: {}. Add a request under `probes` in the policy.",
     Caveat.OTHER_SERVICES: "Another Service of the same pods got no request: {}. Add one under `probes` in the policy.",
+    Caveat.OTHER_PORTS: "Not every port got a request: {}. Add one with `port` under `probes` in the policy.",
     Caveat.PROBE_NOT_AWAITED: "A silence ended before a liveness or readiness probe could have failed: {}.",
     Caveat.NO_CRASH: "Killed pods got SIGTERM. To test a crash, use --fault container-kill.",
 }

@@ -28,6 +28,8 @@ class Progress(SessionWatcher):
     def __init__(self, stream: TextIO) -> None:
         self.stream = stream
         self.has_printed = False
+        self.skipped_tests: list[str] = []  # other than controls, which have a verdict
+        self._test = ""
         self._audited: Counter[str] = Counter()  # the verdicts of the read-only controls, until they are printed
         self._is_disrupting = False
         self._seconds = 0.0
@@ -37,6 +39,7 @@ class Progress(SessionWatcher):
         """Announce a control that may take minutes, and before the first one the result of the audit."""
         control = get_control(getattr(item, "function", None))
         self._seconds = 0.0
+        self._test = item.name if control is None else ""
         if control is None or control.layer not in _DISRUPTIVE_LAYERS:
             return
         if not self._is_disrupting and self._audited:
@@ -51,6 +54,8 @@ class Progress(SessionWatcher):
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         """Print the verdict of a control that measured something. The summary has the others."""
         self._seconds += report.duration
+        if report.skipped and self._test and not hasattr(report, "wasxfail"):
+            self.skipped_tests.append(self._test)
         if report.when != "teardown":
             return
         properties = dict(report.user_properties)

@@ -149,7 +149,7 @@ def test_unschedulable_pods_trigger_a_new_node(chaos: Chaos) -> None:
 
 @control(
     "ELA-13",
-    "The application's own autoscalers follow its load, without losing a request",
+    "The autoscalers of the probed services follow the load, without losing a request",
     severity="high",
     reason="Whether an autoscaler helps depends on the program: on what a request costs, and on how its pods start "
     "and stop.",

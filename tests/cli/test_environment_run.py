@@ -6,25 +6,30 @@ import os
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from evenkeel.base.profile import ProfileError
 from evenkeel.base.result import model
 from evenkeel.base.result import plan as plans
+from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.verdict import decide
-from evenkeel.chaos.installer import rejections
+from evenkeel.chaos import installer
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.load.own_service import MAX_RATE, next_rate
 from evenkeel.cli.environment_results import complete, session_code
+from evenkeel.kube.clusters.kind import startup
 from evenkeel.kube.clusters.kind.startup import Cause
 from evenkeel.kube.objects.workload import Deployment
+from evenkeel.kube.rest import RestError
 from evenkeel.sources.declared import declaration, installation
 from evenkeel.sources.repository import RenderOptions
 from tests.sources.conftest import renderers  # noqa: F401
 from tests.sources.test_declared import SHOP, WEB
-from tests.sources.test_environments import deployment, read, write
+from tests.sources.test_environments import CHART, deployment, read, write
 from tests.sources.test_gating import ROBUST
 from tests.sources.test_proposals import flux_bootstrap
 
@@ -51,6 +56,35 @@ def test_values_for_kind_reach_helm_and_not_the_audit(tmp_path: Path) -> None:
     assert (step.release.set_values, planned.namespaces) == (("web.count=2",), ["a"])
     assert "migrate:1" in step.images
     assert [each.spec.replicas for each in read(tmp_path)[0].snapshot.list_objects(Deployment)] == [5]
+
+
+@pytest.mark.integration
+@pytest.mark.usefixtures("renderers")
+@pytest.mark.parametrize(("template", "is_installed"), [(HOOK, True), ('{{ fail "no" }}', False)])
+def test_a_chart_without_lasting_objects_is_installed_or_is_a_gap(
+    tmp_path: Path, template: str, is_installed: bool
+) -> None:
+    files = {"c/Chart.yaml": CHART, "c/templates/hook.yaml": template, "a.yaml": WEB}
+    step = plan(tmp_path, "{sources: [{chart: c}, {files: a.yaml}]}", files).steps[0]
+    assert (step.release is not None, bool(step.gaps)) == (is_installed, not is_installed)
+
+
+def test_only_the_containers_of_a_pod_have_a_pull_policy() -> None:
+    custom = {"spec": {"plugins": [{"name": "a", "image": "a"}], "pod": {"containers": [{"name": "b", "image": "b"}]}}}
+    assert [each["image"] for each in installation.containers(custom)] == ["a", "b"]
+    assert [each["image"] for each in installation.pod_containers(custom)] == ["b"]
+
+
+def test_the_installer_keeps_waiting_after_a_failed_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for name, value in {
+        "Rest": Mock(),
+        "kubectl": lambda *_, **__: Mock(returncode=0),
+        "POLL_S": 0,
+        "STEADY_S": 0,
+    }.items():
+        monkeypatch.setattr(installer, name, value)
+    monkeypatch.setattr(startup, "read", Mock(side_effect=[RestError("etcd has no leader"), startup.State()]))
+    assert installer.Installer(plan(tmp_path, "{files: a.yaml}", {"a.yaml": WEB}), Mock(), (), Mock()).install() == []
 
 
 def test_sources_for_kind_replace_the_others_and_prerequisites_are_not_tested(tmp_path: Path) -> None:
@@ -92,7 +126,7 @@ def test_values_for_kind_are_refused_without_a_chart(tmp_path: Path) -> None:
 )
 def test_a_failed_installer_gives_an_obstacle_without_secrets(tmp_path: Path, errors: str, cause: Cause) -> None:
     [step] = plan(tmp_path, "{files: k8s}", {"k8s/a.yaml": WEB, "k8s/b.yaml": SECRET}).steps
-    [obstacle] = rejections(step, errors)
+    [obstacle] = installer.rejections(step, errors)
     assert obstacle.cause is cause
     assert "hunter2" not in str(obstacle)
 
@@ -114,6 +148,28 @@ def test_a_service_that_no_fault_has_tested_prevents_a_pass(is_installed: bool) 
     result = model.Run(id="", started=tested.at, state=model.State.FINISHED, plan=planned)
     complete(result, [], [], [] if is_installed else ["shop/web"])
     assert decide(result).verdict is Verdict.UNKNOWN
+
+
+@pytest.mark.parametrize(
+    ("scenario", "verdict"), [(Scenario.POD, Verdict.PASS), (Scenario.CONTROL_PLANE, Verdict.UNKNOWN)]
+)
+def test_the_loss_of_a_control_plane_node_alone_has_not_tested_a_service(scenario: Scenario, verdict: Verdict) -> None:
+    tested = plans.Tested(
+        subject=plans.Subject("shop/web", scenario), at=model.timestamp(), verdict=Verdict.PASS, revision=""
+    )
+    result = model.Run(id="", started=tested.at, state=model.State.FINISHED, plan=plans.PlanResult(tested=[tested]))
+    complete(result, [], [], ["shop/web"])
+    assert decide(result).verdict is verdict
+
+
+@pytest.mark.parametrize(("environment", "probed"), [("staging", ["staging/web"]), ("", ["staging/web", "prod/web"])])
+def test_the_probes_of_other_environments_are_left_out(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, environment: str, probed: list[str]
+) -> None:
+    write(tmp_path, {"evenkeel.yaml": "probes: {staging/web: [{path: /}], prod/web: [{path: /}]}"})
+    monkeypatch.setattr("evenkeel.chaos.context.settings._installed_services", lambda *_: {"staging/web"})
+    settings = Settings(profile="kind", policy=str(tmp_path / "evenkeel.yaml"), environment=environment)
+    assert list(settings.load_profile().probes) == probed
 
 
 def test_the_rate_grows_towards_the_cpu_target_and_ends_at_its_limit() -> None:

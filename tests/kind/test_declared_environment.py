@@ -18,6 +18,12 @@ from tests.sources.test_environments import CHART, write
 pytestmark = pytest.mark.kind
 
 ABSENT_IMAGE = "localhost/absent:1"
+POLICY = """
+baseline: evenkeel-baseline.yaml
+environments:
+  ci:
+    sources: [{chart: own, namespace: own}, {files: k8s, namespace: a}, {chart: c, namespace: b}]
+"""
 
 
 def workload(name: str, container: dict[str, Any], **spec: Any) -> dict[str, Any]:
@@ -50,10 +56,10 @@ def test_what_cannot_start_is_named_and_unknown(tmp_path: Path) -> None:
     files |= {
         "c/Chart.yaml": CHART,
         "c/templates/hook.yaml": json.dumps(hook, indent=1),
-        "c/templates/web.yaml": json.dumps(workload("web", {}), indent=1),
-        "evenkeel.yaml": "environments: {ci: {sources: [{files: k8s, namespace: a}, {chart: c, namespace: b}]}}",
+        "own/Chart.yaml": CHART,
+        "own/templates/namespace.yaml": json.dumps(manifest("v1", "Namespace", "own"), indent=1),
+        "evenkeel.yaml": POLICY,
     }
-    files["evenkeel.yaml"] += "\nbaseline: evenkeel-baseline.yaml\n"
     write(tmp_path, files)
     evenkeel = [sys.executable, "-m", "evenkeel"]
     subprocess.run([*evenkeel, "init", "."], cwd=tmp_path, check=True)

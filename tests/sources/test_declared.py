@@ -1,4 +1,4 @@
-"""With a declaration, only that is rendered, as its installer would."""
+"""Only the declared sources are rendered, with the settings that their installers use."""
 
 from __future__ import annotations
 

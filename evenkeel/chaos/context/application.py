@@ -52,6 +52,11 @@ class Application(msgspec.Struct, frozen=True):
         return f"{self.kind} {self.namespace}/{self.name}"
 
     @property
+    def argument(self) -> str:
+        """Its workload as a value of `--app`, which `parse` reads."""
+        return f"{self.kind.lower()}/{self.namespace}/{self.name}"
+
+    @property
     def is_custom(self) -> bool:
         """Whether it is an operator's custom resource."""
         return self.kind in CUSTOM_WORKLOADS

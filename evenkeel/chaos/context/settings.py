@@ -26,6 +26,8 @@ from evenkeel.kube.client import connect
 from evenkeel.kube.clusters import detection, discovery
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.clusters.namespace import select_namespace
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.rest import Rest
 from evenkeel.kube.snapshot import live
 from evenkeel.kube.snapshot.snapshot import Snapshot
 
@@ -107,6 +109,10 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         """
         policy = policy_file.find_for_cluster(self._located(self.policy), [Path(self.start_directory)])
         profile = _load_profile(self.profile, policy, Path.cwd(), self.cluster, self.kubeconfig, self.context)
+        if self.environment and profile.probes:  # the policy also has those of the other environments
+            installed = _installed_services(self.cluster, self.kubeconfig, self.context)
+            probes = {service: each for service, each in profile.probes.items() if service in installed}
+            profile = msgspec.structs.replace(profile, probes=probes)
         return measurements.add_to_profile(profile.for_namespace(self.namespace), self.dependencies_path)
 
     @property
@@ -211,3 +217,10 @@ def from_environment(environment: Mapping[str, str] = os.environ) -> Settings:
     for repeatable in ("stop_on_query", "stop_on_alert"):
         values[repeatable] = [values[repeatable]] if values.get(repeatable) else []
     return from_options(values)
+
+
+@cache
+def _installed_services(provider: str, kubeconfig: str, context: str) -> frozenset[str]:
+    """Return NAMESPACE/NAME of each Service. They are read once, because a fault may delete one or stop the API."""
+    rest = Rest.for_cluster(Settings(cluster=provider, kubeconfig=kubeconfig, context=context).open_cluster())
+    return frozenset("/".join(each.key) for each in rest.items("/api/v1/services", Service))

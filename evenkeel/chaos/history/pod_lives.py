@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from math import inf
 
 from evenkeel.chaos.history.cluster_history import History, Seen
-from evenkeel.kube.objects.base import Model, Object, default_instance
+from evenkeel.kube.objects.event import Event
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.rest import Rest, RestError, resource_path
 
@@ -76,16 +76,6 @@ class PodLives(History):
         self._restarts[life.uid] = restarts
 
 
-class _Subject(Model):
-    uid: str = ""
-
-
-class _Event(Object):
-    involved_object: _Subject = default_instance(_Subject)
-    message: str = ""
-    count: int = 1
-
-
 def liveness_kills(rest: Rest, namespace: str) -> Counter[str]:
     """Return how often a liveness probe has killed a container, by the pod's UID. It is empty if that can't be read.
 
@@ -93,7 +83,7 @@ def liveness_kills(rest: Rest, namespace: str) -> Counter[str]:
     """
     kills: Counter[str] = Counter()
     try:
-        events = rest.items(resource_path("events", namespace), _Event, {"fieldSelector": "reason=Killing"})
+        events = rest.items(resource_path("events", namespace), Event, {"fieldSelector": "reason=Killing"})
     except RestError:
         return kills
     for event in events:

@@ -1,4 +1,4 @@
-"""Loads a service of the user with one of the policy's requests, at a rate that its autoscaler must react to."""
+"""Sends one of the policy's requests to the user's service, often enough to make its autoscaler add pods."""
 
 from __future__ import annotations
 
@@ -31,12 +31,13 @@ MAX_RATE = 300.0  # Locust shares its machine with the nodes
 WARMUP_S = 6.0
 WANTED_USAGE = 1.5  # times the autoscaler's target
 CLEAR_USAGE = 1.25  # beyond the tolerance of 10 % within which an autoscaler does nothing
+FAILED_BELOW_TARGET = "failed-below-target"  # the requests that failed at the rates that were too low
 MAX_GROWTH = 10.0
 STEPS = 3  # the changes of the replicas that the traffic leaves time for, in each direction
 
 
 def start(context: LoadContext, subject: Workload) -> RunningTraffic:
-    """Return traffic at a peak that exceeds the CPU target. Nothing shows what a request costs, so rates are tried.
+    """Start traffic that exceeds the CPU target, and return it. The rate is raised in steps until it does.
 
     Raises:
         NotApplicableError: Requests can't drive this autoscaler, or the policy has none for its Service.
@@ -65,7 +66,9 @@ def start(context: LoadContext, subject: Workload) -> RunningTraffic:
     progress.report(f"waiting until {subject} is idle")
     with suppress(LoadTestError):  # the test then shows that the autoscaler does not react
         context.wait("it has metrics", lambda: _usage(read(), targets) is not None, 2 * decision_s, 1.0)
-    context.wait(f"{subject} is at its minimum without load; raise its requests", lambda: not has_scaled(), cool_s, 1.0)
+    context.wait(
+        f"{subject} is at its minimum without load; raise its CPU requests", lambda: not has_scaled(), cool_s, 1.0
+    )
     scaling_confirmation.wait_for_removed_pods(context, subject)
     hold_s = total_s(scaling.until_ready(STEPS))
     traffic = Traffic(
@@ -89,6 +92,8 @@ def start(context: LoadContext, subject: Workload) -> RunningTraffic:
             progress.report(f"watching {subject} scale up, and down after the load")
             return locust
         locust.stop()
+        failed = sum(second.failed for second in locust.seconds())
+        context.values[FAILED_BELOW_TARGET] = context.values.get(FAILED_BELOW_TARGET, 0) + failed
         traffic = replace(traffic, peak=next_rate(traffic.peak, usage))
 
 
@@ -110,7 +115,7 @@ def _usage(scaler: HorizontalPodAutoscaler, targets: dict[str, float]) -> float 
 
 
 def _expose(context: LoadContext, deployment: Deployment) -> Probe:
-    """Give the Service of the policy's first plain request a copy with a node port, and return that request."""
+    """Create a NodePort Service through which Locust can send the policy's first GET request, and return that."""
     services = context.rest.items(resource_path("services", deployment.namespace), Service)
     requests = [
         (service, probe)
@@ -121,7 +126,6 @@ def _expose(context: LoadContext, deployment: Deployment) -> Probe:
     ]
     if not requests:
         raise NotApplicableError("`probes` in the policy has no GET request without headers for its Service")
-    context.node_port_url()
     service, probe = requests[0]
     port = {"port": 80, "targetPort": user_probes.service_port(probe, service).target, "nodePort": NODE_PORTS[0]}
     metadata = {"namespace": service.namespace, "name": context.namespace}

@@ -43,7 +43,11 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
 
     def stats_between(self, start: float = 0.0, end: float = END_OF_TIME) -> TrafficStats:
         """Return the summed traffic statistics of all seconds that overlap the period."""
-        return sum_stats([s for s in self.seconds if s.t + 1 > start and s.t < end])
+        return sum_stats(self.seconds_between(start, end))
+
+    def seconds_between(self, start: float, end: float) -> list[TrafficStats]:
+        """Return the traffic statistics of each second that overlaps the period."""
+        return [s for s in self.seconds if s.t + 1 > start and s.t < end]
 
     def samples_between(self, start: float = 0.0, end: float = END_OF_TIME) -> list[WorkloadSample]:
         """Return the workload samples in the period that were read without an error."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from enum import Enum, auto
 from math import inf
+from urllib.parse import urlsplit
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
@@ -24,6 +25,7 @@ class Caveat(Enum):
     FAILED_WHILE_SLOW = auto()
     ONLY_REACHED = auto()  # health checks were all that the service and its callers were sent
     OTHER_SERVICES = auto()  # its pods have a Service that got no request
+    OTHER_PORTS = auto()
     PROBE_NOT_AWAITED = auto()
     NO_CRASH = auto()
 
@@ -95,6 +97,8 @@ def caveats(application: Application, trial: Trial, subject: Subject) -> Iterato
     probed = {each.target.service for each in trial.requests if each.target is not None}
     if len(service.aliases) > 1 and service.aliases - service.headless - probed:
         yield Caveat.OTHER_SERVICES
+    if 0 < len({urlsplit(each.target.url).port for each in trial.of([subject.service]) if each.target}) < service.ports:
+        yield Caveat.OTHER_PORTS
     if subject.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service):
         yield Caveat.PROBE_NOT_AWAITED
     if subject.scenario is Scenario.POD:

@@ -145,8 +145,9 @@ class Findings:
         for subject in dict.fromkeys([*fault.subjects, *(each.subject for each in sightings)]):
             seen = [each for each in sightings if each.subject == subject]
             if subject in fault.subjects:
-                doubts = [limits.doubt(application, each) for each in outcomes if each.subject == subject]
-                self._conclude(application, trial, subject, seen, doubts)
+                self._conclude(
+                    application, trial, subject, seen, [each for each in outcomes if each.subject == subject]
+                )
             else:
                 self.suspect(application, seen)
         in_vain = (each for each in fault.subjects if each.service in trial.unsteady)
@@ -188,15 +189,22 @@ class Findings:
         return next((each for each in self.weaknesses if _is_same(each, weakness)), None)
 
     def _conclude(
-        self, application: Application, trial: Trial, subject: Subject, seen: list[Sighting], doubts: Sequence[str]
+        self,
+        application: Application,
+        trial: Trial,
+        subject: Subject,
+        seen: list[Sighting],
+        cells: Sequence[CellOutcome],
     ) -> None:
         if not seen and subject not in self.alone and coverage.may_have_been_idle(application, trial, subject):
             self.alone.add(subject)
             return
+        is_waived = any(limits.is_accepted_doubt(application, each) for each in cells)
+        doubts = [] if is_waived else [each.doubt for each in cells]
         if subject.stage is Stage.AWAY_AT_START:
             doubts = [self._doubt_about_start(application, trial, application.call(subject))]
         omission = coverage.omission(application, trial, subject, self._results[-1], doubts)
-        verdicts = [self._results[-1].verdict]
+        verdicts = [self._results[-1].verdict, *([Verdict.WAIVED] if is_waived else [])]
         for earlier in self.suspected.pop(subject, []):
             again = next((each for each in seen if _is_same(each.weakness, earlier.weakness)), None)
             if again is None and omission is None and self._may_be_of_rival(earlier, is_clear=not seen):

@@ -77,10 +77,10 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                 )
 
 
-def doubt(application: Application, outcome: CellOutcome) -> str:
-    """Return why the cell may still exceed its limit. That is no news if the baseline accepts its estimate."""
-    is_estimated = outcome.measurement is not None and outcome.cell.exceeds_limit
-    return "" if is_estimated and _is_in_baseline(application, outcome.subject.service, outcome.cell) else outcome.doubt
+def is_accepted_doubt(application: Application, outcome: CellOutcome) -> bool:
+    """Return whether the cell may still exceed its limit, but the baseline accepts that estimate."""
+    is_estimated = bool(outcome.doubt) and outcome.measurement is not None and outcome.cell.exceeds_limit
+    return is_estimated and _is_in_baseline(application, outcome.subject.service, outcome.cell)
 
 
 def _is_in_baseline(application: Application, service: str, cell: Cell) -> bool:

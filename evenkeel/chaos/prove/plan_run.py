@@ -99,7 +99,7 @@ class PlanRun:
         self._earlier = recording.earlier_results(self.estimates.snapshot, settings)
         self._replanner = Replanner(settings, deadline, self._earlier, scope.required)
         self._traffic = Traffic(settings, self.estimates.application)
-        self._repairer = Repairer(settings, self._traffic, deadline)
+        self._repairer = Repairer(settings, self._traffic, lambda: self._replanner.remaining_s > 0)
         self._executor = Executor(self._traffic, self._repairer)
         self._late_damage = LateDamage(self._repairer)
 
@@ -302,7 +302,7 @@ class PlanRun:
         return replace(
             weakness,
             fault=describe_fault(sighting.subject),
-            test_file=reproducers.file_name(weakness),
+            test_file=reproducers.file_name(application, weakness),
             test=reproducers.source(application, sighting, self.settings),
         )
 

@@ -33,7 +33,7 @@ class Repairer:
 
     settings: Settings
     traffic: Traffic
-    deadline: float = inf  # on the monotonic clock; after it, no cure is searched for
+    has_time: Callable[[], bool] = lambda: True  # to search for a cure
     was_interrupted: Callable[[], bool] = lambda: False
     rolled_out: Collection[str] = ()  # the plan replaces their pods anyway, so they may be restarted while healthy
     broken: set[str] = field(default_factory=set)  # the services that nothing could cure, so that nobody waits for them
@@ -133,7 +133,7 @@ class Repairer:
     def _candidates(self, names: Iterable[str], restarted: Collection[str]) -> Iterator[str]:
         """Yield the services that may be restarted although they look healthy, until the deadline."""
         for name in names:
-            if name in self.rolled_out and name not in restarted and time.monotonic() <= self.deadline:
+            if name in self.rolled_out and name not in restarted and self.has_time():
                 yield name
 
     def _try_restart(self, application: Application, name: str) -> bool:

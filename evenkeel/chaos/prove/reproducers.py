@@ -36,13 +36,16 @@ def {name}(chaos: Chaos) -> None:
 '''
 
 
-def file_name(weakness: Weakness) -> str:
+def file_name(application: Application, weakness: Weakness) -> str:
     """Return the path of the weakness' test within a run's directory."""
-    return f"{FOLDER}/{_name(weakness)}.py"
+    return f"{FOLDER}/{_name(application, weakness)}.py"
 
 
-def _name(weakness: Weakness) -> str:
-    names = [each.rpartition("/")[2] for each in (weakness.service, weakness.kind, weakness.dependency) if each]
+def _name(application: Application, weakness: Weakness) -> str:
+    names = [each for each in (weakness.service, weakness.kind, weakness.dependency) if each]
+    known = {*application.services, *(call.dependency for call in application.calls)}
+    if len({each.rpartition("/")[2] for each in known}) == len(known):  # no name needs its namespace
+        names = [each.rpartition("/")[2] for each in names]
     return re.sub(r"\W", "_", "_".join(["test", *names]), flags=re.ASCII)
 
 
@@ -63,9 +66,9 @@ def source(application: Application, sighting: Sighting, settings: Settings) -> 
     paragraphs = (describe_weakness(weakness), f"Measured: {weakness.evidence}. {remedy(weakness)}")
     return _TEMPLATE.format(
         description="\n\n".join(fill(_in_docstring(each), WIDTH, break_on_hyphens=False) for each in paragraphs),
-        command=_in_docstring(pytest_command(settings, f"{_name(weakness)}.py")),
+        command=_in_docstring(pytest_command(settings, f"{_name(application, weakness)}.py")),
         imports=imports,
-        name=_name(weakness),
+        name=_name(application, weakness),
         body=indent(body, "    "),
     )
 
@@ -90,11 +93,7 @@ def _indented(lines: list[str]) -> list[str]:
 
 def _app(service: Service) -> str:
     app = service.app
-    return (
-        f"service/{service.row.name}"
-        if app.is_custom and app.service
-        else f"{app.kind.lower()}/{app.namespace}/{app.name}"
-    )
+    return f"service/{service.row.name}" if app.is_custom and app.service else app.argument
 
 
 def _body(application: Application, sighting: Sighting, settings: Settings) -> list[str]:

@@ -68,6 +68,7 @@ def _service(row: Row, backend: Backend) -> Service:
         row=row,
         aliases=frozenset(_names(backend)),
         headless=frozenset("/".join(each.key) for each in backend.services if each.headless),
+        ports=max((len({port.target for port in each.spec.ports or ()}) for each in backend.services), default=0),
         nodes=frozenset(pod.node.name for pod in ready if pod.node is not None),
         replicas=len(ready),
         revision=_revision(backend),

@@ -59,7 +59,7 @@ def _print_changes(console: BufferedConsole, title: str, trends: Sequence[Trend]
         return
     lines = new_table("", "", "", "")
     for trend in trends[:MAX_ROWS]:
-        style = STYLES[Verdict.PASS if trend.status is Status.FIXED else Verdict.FAIL]
+        style = STYLES[{Status.FIXED: Verdict.PASS, Status.ACCEPTED: Verdict.WAIVED}.get(trend.status, Verdict.FAIL)]
         word = "" if trend.status is Status.STILL_FAILING else trend.status.value
         lines.add_row(Text(word, style), wording.trend_name(trend), wording.describe_trend(trend, history), trend.owner)
     console.print(*(["", title] if title else []), lines, sep="\n")

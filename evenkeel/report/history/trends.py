@@ -23,6 +23,7 @@ class Status(StrEnum):
     NEW = "new"  # failing, but not in the previous run that evaluated it
     STILL_FAILING = "still failing"
     FIXED = "fixed"
+    ACCEPTED = "accepted"  # it failed in the previous run, and now a waiver or the baseline covers it
     GOOD = "good"
     UNKNOWN = "unknown"
     ABSENT = "not evaluated"  # by the last run
@@ -191,8 +192,10 @@ def _set_verdict_status(trend: Trend) -> None:
     changed = len(streak) == 1 and len(trend.history) > 1
     if failing:
         trend.status = Status.NEW if changed else Status.STILL_FAILING
+    elif changed and last_flip is not None:
+        trend.status = Status.ACCEPTED if last.verdict is Verdict.WAIVED else Status.FIXED
     else:
-        trend.status = Status.FIXED if changed and last_flip is not None else Status.GOOD
+        trend.status = Status.GOOD
 
 
 def _set_duration_status(trend: Trend) -> None:

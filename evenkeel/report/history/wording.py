@@ -43,7 +43,7 @@ def headline(history: History) -> str:
     counts = Counter(trend.status for trend in (*changes(history), *still_failing(history)))
     phrases = [
         f"{counts[status]} {status.value}"
-        for status in (Status.NEW, Status.STILL_FAILING, Status.FIXED)
+        for status in (Status.NEW, Status.STILL_FAILING, Status.ACCEPTED, Status.FIXED)
         if counts[status]
     ]
     return f"Since the previous run: {', '.join(phrases)}." if phrases else "Nothing fails, and nothing failed before."
@@ -57,8 +57,8 @@ def gate_failures(history: History, gate: str) -> list[Trend]:
 
 
 def changes(history: History) -> list[Trend]:
-    """Return what is new or fixed since the previous run, worst first."""
-    return _with_status(history, Status.NEW, Status.FIXED)
+    """Return what is new, accepted or fixed since the previous run, worst first."""
+    return _with_status(history, Status.NEW, Status.ACCEPTED, Status.FIXED)
 
 
 def still_failing(history: History) -> list[Trend]:
@@ -72,7 +72,7 @@ def _with_status(history: History, *statuses: Status) -> list[Trend]:
     redundant = [(Kind.CONTROL, trend.subject.name) for trend in matching if trend.subject.kind is Kind.FINDING]
     return sorted(
         (trend for trend in matching if (trend.subject.kind, trend.subject.name) not in redundant),
-        key=lambda t: (t.status is Status.FIXED, KIND_ORDER.index(t.subject.kind), t.since_run_index or 0, t.subject),
+        key=lambda t: (statuses.index(t.status), KIND_ORDER.index(t.subject.kind), t.since_run_index or 0, t.subject),
     )
 
 

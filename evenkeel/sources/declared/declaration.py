@@ -58,7 +58,7 @@ class Declaration:
         return not any(self._problems(source))
 
     def check(self) -> None:
-        """Raise `SourceError` for a source that the repository lacks. As a gap, it would let every change pass."""
+        """Raise `SourceError` for a source that the repository lacks. A gap instead would let every change pass."""
         for name, environment in self.environments.items():
             for problem in (each for source in environment.sources for each in self._problems(source)):
                 place = self.policy.place(f"environments.{name}")

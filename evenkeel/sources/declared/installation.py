@@ -14,7 +14,8 @@ from evenkeel.kube.unstructured import mappings, text
 from evenkeel.sources import helm
 from evenkeel.sources.declared import rendering
 from evenkeel.sources.declared.declaration import Declaration
-from evenkeel.sources.model import Document, HelmValues, Manifest, SourceError
+from evenkeel.sources.formats.helm_chart import declared_release
+from evenkeel.sources.model import Document, Manifest, SourceError
 from evenkeel.sources.reconcile import is_installer
 from evenkeel.sources.repository import Repository
 
@@ -41,7 +42,7 @@ class Step:
 
         Source: Kubernetes documentation, "Images", "Default image pull policy".
         """
-        found = (each for document in self.documents for each in containers(document.content))
+        found = (each for document in self.documents for each in pod_containers(document.content))
         return {each["image"] for each in found if (each.get("imagePullPolicy") or _default_policy(each)) == "Always"}
 
     @property
@@ -108,8 +109,9 @@ def _step(declaration: Declaration, name: str) -> Step:
     label = rendering.describe(declared)
     own = [each for each in rendered.documents if not _is_for_gitops(each)]
     is_plain_chart = declared.sources[0].chart and not declared.destination and len(own) == len(rendered.documents)
-    releases = (layer.release for each in own for layer in each.layers if isinstance(layer, HelmValues))
-    if is_plain_chart and isinstance(release := next(releases, None), helm.Release):
+    has_failed = bool(rendered.gaps) and not own  # a chart with only hooks has no documents either
+    if is_plain_chart and not has_failed:
+        release = declared_release(declaration.repository, declared.sources[0])
         with_hooks = helm.in_namespace(helm.template(declaration.repository, release).documents, release.namespace)
         with_hooks = [each for each in with_hooks if _is_part_of_installation(each)]
         return Step(label, with_hooks, rendered.gaps, release)
@@ -134,10 +136,19 @@ def _default_policy(container: Manifest) -> str:
 
 def containers(value: Manifest) -> Iterator[Manifest]:
     """Yield the mappings within an object that name an image."""
+    return (each for _, each in _with_image(value))
+
+
+def pod_containers(value: Manifest) -> Iterator[Manifest]:
+    """Yield those of `containers` that are in a pod's spec. The others have the schema of their custom resource."""
+    return (each for key, each in _with_image(value) if key in ("containers", "initContainers"))
+
+
+def _with_image(value: Manifest, key: str = "") -> Iterator[tuple[str, Manifest]]:
     if text(value, "kind") in ("ConfigMap", "Secret", "CustomResourceDefinition"):
         return
     if isinstance(value.get("image"), str):
-        yield value
-    for child in value.values():
+        yield key, value
+    for name, child in value.items():
         for each in [child] if isinstance(child, dict) else mappings(child):
-            yield from containers(each)
+            yield from _with_image(each, name)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -55,21 +56,30 @@ def find_sources(repository: Repository, directory: Path, file_names: Sequence[s
 
 
 def _declared(repository: Repository, chart: Path, declared: DeclaredSource) -> Source:
-    files = [repository.resolve(repository.root, name) for name in declared.values]
-    files += [file.resolve() for file in repository.options.values]
-    return Source(
-        chart, KIND, partial(_render_declared, repository, chart, files, declared), frozenset({chart, *files})
-    )
+    inputs = frozenset({chart, *_declared_values(repository, declared)})
+    return Source(chart, KIND, partial(_render_declared, repository, declared), inputs)
 
 
 DECLARED = {"chart": _declared}
 
 
-def _render_declared(repository: Repository, chart: Path, files: Sequence[Path], declared: DeclaredSource) -> Rendered:
+def declared_release(repository: Repository, declared: DeclaredSource) -> helm.Release:
+    """Return the release of a declared chart. Raises `SourceError` if one of its files can't be read."""
+    chart = repository.resolve(repository.root, declared.paths[0])
+    release = _release(repository, chart, _declared_values(repository, declared), declared.release)
     escaped = {key: re.sub(r"[\\,]", r"\\\g<0>", unstructured.text(value)) for key, value in declared.set.items()}
     assignments = [f"{key}={value}" for key, value in escaped.items()]
+    return replace(release, namespace=declared.namespace, set_values=(*assignments, *release.set_values))
+
+
+def _declared_values(repository: Repository, declared: DeclaredSource) -> list[Path]:
+    files = [repository.resolve(repository.root, name) for name in declared.values]
+    return files + [file.resolve() for file in repository.options.values]
+
+
+def _render_declared(repository: Repository, declared: DeclaredSource) -> Rendered:
     try:
-        return render(repository, chart, files, declared.release, declared.namespace, assignments)
+        return _render(repository, declared_release(repository, declared), _declared_values(repository, declared))
     except helm.TemplateError as error:
         missing = f"`set: {{{error.missing_value}: VALUE}}`" if error.missing_value else "them with `values` or `set`"
         raise SourceError(f"{error}; if your deployment passes more values, declare {missing}") from None
@@ -146,29 +156,28 @@ def _advice(error: SourceError, files: Sequence[Path]) -> str:
     return f"; if it needs your values, pass them with {'--set' if files else '-f or --set'}"
 
 
-def render(
-    repository: Repository,
-    chart: Path,
-    files: Sequence[Path],
-    name: str = "",
-    namespace: str = "",
-    assignments: Sequence[str] = (),
-) -> Rendered:
-    """Return the objects of a chart with these values files, which apply in order, and then `--set` assignments.
+def render(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:
+    """Return the objects of a chart with these values files, which apply in order, and then the user's `--set`.
 
     Raises:
         SourceError: A file can't be read, or the chart can't be rendered.
     """
-    release = helm.Release(
+    return _render(repository, _release(repository, chart, files), files)
+
+
+def _release(repository: Repository, chart: Path, files: Sequence[Path], name: str = "") -> helm.Release:
+    return helm.Release(
         name=name or _release_name(repository, chart),
         chart=chart,
-        namespace=namespace,
         values=[layer for file in files for layer in _read_values(repository, file)],
-        set_values=(*assignments, *repository.options.set_values),
+        set_values=tuple(repository.options.set_values),
         editable=HelmValues(Location(files[-1] if files else chart / "values.yaml"), chart),
     )
+
+
+def _render(repository: Repository, release: helm.Release, files: Sequence[Path]) -> Rendered:
     rendered = helm.render(repository, release)
-    rendered.inputs.update(files or [chart / "values.yaml"])
+    rendered.inputs.update(files or [release.chart / "values.yaml"])
     return rendered
 
 

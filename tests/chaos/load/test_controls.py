@@ -7,6 +7,7 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
+from msgspec.structs import replace
 
 from evenkeel.audit.catalogue import all_controls
 from evenkeel.audit.expect import Expect
@@ -15,6 +16,7 @@ from evenkeel.base import profile
 from evenkeel.base.result.loads import Load
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import catalogue, runner
+from evenkeel.chaos.load.own_service import FAILED_BELOW_TARGET
 from evenkeel.chaos.result import UNKNOWN
 from evenkeel.testing import Chaos
 from tests.chaos.load.test_evaluation import evaluate_metrics, load_recording
@@ -86,3 +88,36 @@ def test_a_figure_without_an_objective_meets_no_expectation(monkeypatch: pytest.
 def test_rates_that_cannot_be_used_are_refused(name: str, rates: tuple[float, float]) -> None:
     with pytest.raises(catalogue.UsageError, match="rates"):
         runner.run(name, Settings(), rates=rates)
+
+
+@pytest.mark.parametrize(
+    ("failed_at_s", "values", "fails"),
+    [
+        (None, {}, False),
+        (None, {FAILED_BELOW_TARGET: 3}, True),
+        (27, {}, True),
+        (27, {"ready-too-early": 1}, False),
+        (27, {"cut-at-shutdown": 1}, True),
+        (5, {"ready-too-early": 1}, True),  # before any new pod was Ready
+        (98, {"cut-at-shutdown": 1}, False),
+        (62, {"cut-at-shutdown": 1}, True),  # before any pod was removed
+    ],
+)
+def test_the_users_autoscaler_may_lose_only_requests_that_an_accepted_weakness_explains(
+    monkeypatch: pytest.MonkeyPatch, failed_at_s: int | None, values: dict[str, float], fails: bool
+) -> None:
+    recording = load_recording("autoscaling")
+    recording.values |= values
+    track, (start, _) = recording.subject, recording.span
+    track.seconds = [replace(each, failed=int(each.t - start == failed_at_s)) for each in track.seconds]
+    started = Load(name="autoscaling", variant="probes", verdict=UNKNOWN)
+    result = runner.complete_result(started, catalogue.find_scenario("autoscaling"), recording, profile.load("lab"))
+    monkeypatch.setattr(runner, "run", lambda *_: result)
+    request, web = new_request(), Mock(kind="Deployment", namespace="shop")
+    web.name = "web"
+    control = request.node.stash[CONTROL_KEY] = all_controls()["ELA-13"]
+    expect = request.getfixturevalue.return_value = Expect()
+    control.function(
+        Chaos(Settings(app="shop/web", profile="lab"), request), Mock(replicated_nonzero=lambda: [web]), expect
+    )
+    assert (bool(expect.findings), expect.unknown_reasons) == (fails, [])

@@ -457,7 +457,16 @@ def test_a_possible_outage_that_did_not_happen_is_no_doubt_if_the_baseline_has_i
     pod = cell(Scenario.POD, Effect.OUT, seconds=300, allowed_s=5, possible=True)
     entry = ServiceEntry(WEB, impact={"pod": Impact(Effect.OUT, possible=True, seconds=recorded_s)}, expires=date.max)
     shop = dataclasses.replace(application(service(WEB, pod)), debt=Debt(Baseline(version=1, services=(entry,))))
-    assert Rehearsal(shop, Scenario.POD).run(shows(requests(WEB))).exit_code == code
+    run = Rehearsal(shop, Scenario.POD).run(shows(requests(WEB)))
+    assert run.exit_code == code
+    assert Verdict.PASS not in [each.verdict for each in run.findings.tested.values()]
+
+
+@pytest.mark.parametrize("ports", [1, 2])
+def test_a_second_port_that_got_no_request_is_pointed_out(ports: int) -> None:
+    web = dataclasses.replace(ALONE.services[WEB], ports=ports)
+    run = Rehearsal(application(web), ROLLOUT).run(shows(requests(WEB), requests(WEB, reuse=True)))
+    assert ((Caveat.OTHER_PORTS, WEB) in run.findings.caveats) == (ports > 1)
 
 
 def test_a_second_service_that_got_no_request_is_pointed_out() -> None:

@@ -61,7 +61,9 @@ def test_what_the_fault_has_broken_is_restarted_before_what_it_calls(restarted: 
     assert (restarted, recorded.restarted, running.repairer.broken) == (["web", "db"], {WEB: False}, {WEB})
 
 
-@pytest.mark.parametrize("limit", [{"rolled_out": [WEB]}, {"deadline": 0}], ids=["not in the plan", "no time"])
+@pytest.mark.parametrize(
+    "limit", [{"rolled_out": [WEB]}, {"has_time": lambda: False}], ids=["not in the plan", "no time"]
+)
 def test_a_healthy_dependency_is_restarted_only_within_the_plan(restarted: list[str], limit: dict[str, Any]) -> None:
     running, _ = executor(requests(WEB, Failing(1)), failing=[WEB])
     running.repairer = replace(running.repairer, **limit)

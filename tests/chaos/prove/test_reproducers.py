@@ -98,3 +98,10 @@ def test_a_silence_lasts_well_beyond_the_time_that_it_took_to_harm_a_pod() -> No
     silence = trial(fault(Stage.SILENT, f"{WEB}>{DB}"), PAGE, pods=[old_pod(WEB, unready=[24])])
     [sighting] = causes.diagnose(silence, SHOP)
     assert "time.sleep(36)" in reproducers.source(SHOP, sighting, Settings())
+
+
+def test_equally_named_services_of_two_namespaces_get_their_own_files() -> None:
+    both = application(service(WEB), service("admin/web"))
+    assert (
+        len({reproducers.file_name(both, Weakness(WeaknessKind.RESTARTS, each, "", "")) for each in both.services}) == 2
+    )

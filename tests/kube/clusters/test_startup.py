@@ -7,7 +7,8 @@ from typing import Any
 import msgspec
 import pytest
 
-from evenkeel.kube.clusters.kind.startup import CERTAIN_S, TIMEOUT_S, Cause, Event, Obstacle, Pending, State, Watch
+from evenkeel.kube.clusters.kind.startup import CERTAIN_S, TIMEOUT_S, Cause, Obstacle, Pending, State, Watch
+from evenkeel.kube.objects.event import Event
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment

@@ -148,3 +148,9 @@ def test_each_fail_on_level_selects_its_own_trends(tmp_path: Path) -> None:
     ]
     assert [each.subject.kind for each in wording.gate_failures(run_history, "new")] == [Kind.SCENARIO]
     assert wording.gate_failures(run_history, "regression") == []
+
+
+def test_a_finding_that_gets_a_waiver_is_accepted_and_not_fixed(tmp_path: Path) -> None:
+    waived = replica_control(Verdict.WAIVED, CART, waiver=Waiver(owner="ada", expires="2027-01-01", justification=""))
+    nights = [nightly_run(0, controls=[replica_control(Verdict.FAIL, CART)]), nightly_run(1, controls=[waived])]
+    assert [each.status for each in wording.changes(history(tmp_path, nights))] == [Status.ACCEPTED]

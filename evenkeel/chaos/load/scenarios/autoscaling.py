@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
+from itertools import pairwise
 from urllib.parse import urlsplit
 
 from msgspec.structs import replace
@@ -15,7 +16,8 @@ from evenkeel.chaos.load import own_service, scaling_confirmation
 from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.own_service import BASE_RATE, FAILED_BELOW_TARGET, WARMUP_S
+from evenkeel.chaos.load.recording import END_OF_TIME, Recording
 from evenkeel.chaos.load.sampler import Workload, WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import read_settings, total_s
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, PROBES_VARIANT, LoadScenario
@@ -36,9 +38,9 @@ IDLE_TIMEOUT_S = 60.0
 WORK_PER_REQUEST = 6  # see loadtests/users/cpu.py
 MAX_REPLICAS = 4  # more pods that start together slow down those that serve, where the nodes share two CPUs
 PEAK_RATE = 10.0  # requests a second
-BASE_RATE = 1.0
 LATENCY_TARGET_S = 0.5  # the limit of p95 latency
-WARMUP_S = 6.0
+SAMPLING_LAG_S = 3.0  # by which a change of the pods may be seen after its first failed request
+POD_TRANSITION_S = 60.0  # for how long a pod that starts or stops may explain failed requests
 SETTLED_S = 20.0  # at the minimum: the removed pods end, Prometheus notices, and the autoscaler decides again
 # For the user's own service, whose autoscaler probably has the default stabilization window of 300 s.
 OWN_SERVICE_BASE_RATE = 20.0
@@ -182,7 +184,9 @@ def _evaluate_scale_up(recording: Recording, peak_end: float, sizes: list[int], 
     event = f"p95 was within {target:g} s for the rest of the peak"
     evaluation.add_duration("latency-back", event, peak_start, recovered_at, until_all_ready)
     evaluation.add_errors("error-ratio", track, peak_start, peak_end, prefix="while it scaled up: ", ratio=True)
-    _excuse_errors(WeaknessKind.READY_TOO_EARLY, recording, evaluation)
+    _waive_accepted_errors(recording, evaluation, peak_start, peak_end)
+    if (failed := recording.values.get(FAILED_BELOW_TARGET)) is not None:
+        evaluation.add_figure(FAILED_BELOW_TARGET, f"{failed:g} requests failed below the CPU target", failed, 0)
     description = f"at most {max(sizes)} pods were asked for, and {final} in the end"
     evaluation.add_figure("overshoot", description, max(sizes) - final, 2, unit="pods")
     scaling_confirmation.evaluate_scale_up(recording, evaluation)
@@ -206,7 +210,7 @@ def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, 
         evaluation.add_duration("shrunk", f"it was back at {min_replicas} pods", peak_end, shrunk_at, waits)
         scaling_confirmation.evaluate_scale_down(recording, evaluation)
     evaluation.add_errors("error-ratio", track, peak_end, prefix="while it scaled down: ", ratio=True)
-    _excuse_errors(WeaknessKind.CUT_AT_SHUTDOWN, recording, evaluation)
+    _waive_accepted_errors(recording, evaluation, peak_end)
     turns = track.direction_changes(peak_start)
     evaluation.add_figure("turns", f"the number of replicas changed direction {turns} time(s)", turns, 1)
     decided_at = track.first_time(peak_end + 1, lambda sample: (sample.desired_replicas or peak_size) < peak_size)
@@ -216,10 +220,25 @@ def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, 
         evaluation.add_figure("window-kept", description, waited, STABILIZATION_WINDOW_S - 1, unit="s", at_least=True)
 
 
-def _excuse_errors(cause: WeaknessKind, recording: Recording, evaluation: Evaluation) -> None:
-    """Take the limit from the latest figure, if the policy accepts that the service loses requests for this cause."""
-    if cause in recording.values and (errors := evaluation.figures[-1]).verdict == FAIL:
-        evaluation.figures[-1] = replace(errors, budget=None, verdict=Verdict.WAIVED, why=f"{cause} is accepted")
+def _waive_accepted_errors(
+    recording: Recording, evaluation: Evaluation, start: float, end: float = END_OF_TIME
+) -> None:
+    """Waive the latest figure if accepted weaknesses of starting or stopping pods explain all of its failures."""
+    track = recording.subject
+    steps = list(pairwise(track.samples_between()))
+    times = {
+        WeaknessKind.READY_TOO_EARLY: [new.at for old, new in steps if new.ready > old.ready],
+        WeaknessKind.CUT_AT_SHUTDOWN: [
+            new.at for old, new in steps if (new.desired_replicas or 0) < (old.desired_replicas or 0)
+        ],
+    }
+    accepted = [cause for cause in times if cause in recording.values]
+    changes = [at for cause in accepted for at in times[cause]]
+    failures = [second.t for second in track.seconds_between(start, end) if second.failed]
+    is_explained = all(any(-SAMPLING_LAG_S <= t - at <= POD_TRANSITION_S for at in changes) for t in failures)
+    if is_explained and (errors := evaluation.figures[-1]).verdict == FAIL:
+        reason = f"accepted as {' or '.join(accepted)}"
+        evaluation.figures[-1] = replace(errors, budget=None, verdict=Verdict.WAIVED, why=reason)
 
 
 def _watch_own_service(context: LoadContext) -> Workload:

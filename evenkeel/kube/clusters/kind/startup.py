@@ -10,7 +10,8 @@ from textwrap import shorten
 from typing import NamedTuple
 
 from evenkeel.base.confidentiality import redact
-from evenkeel.kube.objects.base import Object, Reference, default_instance
+from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.event import Event
 from evenkeel.kube.objects.pod import ContainerStatus, Pod
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, Job, StatefulSet
@@ -58,14 +59,6 @@ class Obstacle(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.subject}: {self.explanation}"
-
-
-class Event(Object):
-    """A warning about an object."""
-
-    involved_object: Reference = default_instance(Reference)
-    reason: str = ""
-    message: str = ""
 
 
 class Pending(NamedTuple):
