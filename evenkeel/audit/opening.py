@@ -19,7 +19,7 @@ from evenkeel.audit.waivers import Waivers
 from evenkeel.base import profile as profiles
 from evenkeel.base.inputs import work_tree
 from evenkeel.base.inputs.limits import LimitError
-from evenkeel.base.profile import Profile, ProfileError, baseline, measurements, policy_file
+from evenkeel.base.profile import Profile, ProfileError, baseline, measurements, on_kind, policy_file
 from evenkeel.base.wording import one_line, relative_path
 from evenkeel.kube import clusters
 from evenkeel.kube.clusters import detection
@@ -247,6 +247,8 @@ def read_policy(options: InputOptions, facts: Mapping[str, Any]) -> Profile:
             policy = policy_file.find_for_cluster(options.policy)
         profile = detection.select_profile(options.profile, facts, policy)
         profile = measurements.apply(profile, options.dependencies, policy, paths)
+    if on_kind.applies(options.provider, next(iter(options.environment), "")):
+        profile = on_kind.adapt(profile)
     return profile.with_prometheus_url(options.prometheus_url)
 
 

@@ -106,7 +106,8 @@ class Installer:
             yield Obstacle(
                 f"image {image}", Cause.PULL_POLICY, "the chart would pull it instead of using the local one"
             )
-        arguments, files = helm.command_line(release, subcharts.assemble(self.installation.repository, release.chart))
+        chart = subcharts.assemble(self.installation.declaration.repository, release.chart)
+        arguments, files = helm.command_line(release, chart)
         command = [str(sandbox.executable("helm")), "install", "--create-namespace", f"--timeout={TIMEOUT_S:.0f}s"]
         command += [f"--kubeconfig={self.cluster.kubeconfig}", f"--kube-context={self.cluster.context or ''}"]
         hooks = {each.name for each in step.documents if helm.hook_events(each.content)}

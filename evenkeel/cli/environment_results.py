@@ -57,7 +57,7 @@ def session_code(run: Run, exit_code: int) -> int:
 
 
 def complete(run: Run, obstacles: Sequence[Obstacle], notes: Sequence[str], declared: Collection[str] = ()) -> None:
-    """Add the notes to the run, and show what has not started as unknown. `declared` must all be tested."""
+    """Add the notes to the run, and show what has not started as unknown. `declared` are the audit's services."""
     plan = run.plan or PlanResult()
     run.plan = replace(plan, notes=[*notes, *plan.notes])
     run.controls += [_coverage_control(plan, declared)] if plan.tested else []

@@ -14,9 +14,10 @@ import typer
 from msgspec.structs import replace
 
 from evenkeel.audit.header import profile_header
+from evenkeel.base import profile as profiles
 from evenkeel.base import progress
 from evenkeel.base.inputs.limits import LimitError
-from evenkeel.base.profile import ProfileError, policy_file
+from evenkeel.base.profile import Profile, ProfileError, on_kind, policy_file
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import PlanResult
@@ -68,7 +69,8 @@ class Request:
 def execute(request: Request) -> int:
     """Test the environment, and return the exit code. Invalid input ends the command before a cluster is created."""
     with exit_on_error(OSError, LimitError, SourceError, SelectionError, ProfileError):
-        name, planned = _plan(request)
+        policy = profiles.load(on_kind.KIND, policy_file.find_for_cluster(request.values["policy"]))
+        name, planned = _plan(request, policy)
     with exit_on_error(ProviderUnavailableError, ClusterError):
         kind.require_creatable()
     audit = _audit(request)
@@ -76,18 +78,17 @@ def execute(request: Request) -> int:
     with exit_on_error(OSError, runs.NoRunError):
         provenance = origin.collect([HERE], request.values["approved_by"])
         writer = RunWriter(run_directory(request.run_dir), provenance, since=since)
-        return _EnvironmentRun(request, name, planned, writer).execute(audit)
+        return _EnvironmentRun(request, policy, name, planned, writer).execute(audit)
 
 
-def _plan(request: Request) -> tuple[str, Installation]:
-    policy_file.find_for_cluster(request.values["policy"])
+def _plan(request: Request, policy: Profile) -> tuple[str, Installation]:
     declaration = declarations.find([Path(HERE)], request.reader.render_options(), request.values["policy"])
     if declaration is None:
         exit_with_error("no environment is declared in evenkeel.yaml; `evenkeel init .` proposes them")
     name, *others = select_names(list(declaration.environments), request.reader.environment)
     if others:
         exit_with_error(f"--environment selects {', '.join([name, *others])}; name one")
-    return name, installation.plan(declaration, name)
+    return name, installation.plan(declaration, name, policy.for_manifests().in_scope)
 
 
 def _audit(request: Request) -> model.Run:
@@ -108,12 +109,12 @@ class _EnvironmentRun:
     """The steps on the cluster. Each adds its results to the run, and its exit code with a reason to `_outcomes`."""
 
     request: Request
+    policy: Profile
     name: str
     installation: Installation
     writer: RunWriter
     _outcomes: list[tuple[int, str]] = field(default_factory=list)
     _obstacles: Sequence[Obstacle] = ()
-    _expected: list[str] = field(default_factory=list)  # the services that a fault should test
     _notes: list[str] = field(default_factory=list)
 
     def execute(self, audit: model.Run) -> int:
@@ -121,8 +122,9 @@ class _EnvironmentRun:
         run.cluster = model.Cluster(name=kind.CONTEXT, provider="kind", environment=self.name, declared=True)
         run.profile, run.strict, run.matrix = audit.profile, audit.strict, audit.matrix
         self._add(audit, "the audit", audit.summary.exit_code or 0)
-        self._expected = [row.name for row in rows_of(audit) if not (row.shared or row.gap)]
         self.writer.mark_as_latest()
+        if ignored := on_kind.ignored(self.policy):
+            self._note(f"Not used on kind, because they refer to real systems: {', '.join(ignored)}.")
         try:
             with (
                 interrupt.graceful_shutdown(),
@@ -136,7 +138,7 @@ class _EnvironmentRun:
         except (*ENDING_ERRORS, SourceError, LimitError, OSError, ValueError) as error:
             run.problems.append(f"the run ended early: {error}")
             self._outcomes.append((EXIT_NOTHING_EVALUATED, run.problems[-1]))
-        return self._conclude()
+        return self._conclude([row.name for row in rows_of(audit) if not (row.shared or row.gap)])
 
     def _install(self, cluster: kind.KindCluster) -> None:
         steps = [*self.installation.prerequisites, *self.installation.steps]
@@ -154,6 +156,7 @@ class _EnvironmentRun:
     def _test(self) -> None:
         values = {**self.request.values, "cluster": "kind", "context": kind.CONTEXT, "kubeconfig": None}
         values |= {"environment": self.name, "accept_outage": True}  # nobody else uses this cluster
+        values["profile"] = values["profile"] or on_kind.KIND  # `extends` in the policy describes the real cluster
         settings = build_settings(
             **{name: values[name] for name in values.keys() & option_names()},
             run_dir=self.writer.directory,
@@ -165,7 +168,7 @@ class _EnvironmentRun:
         if not running:
             self._outcomes.append((EXIT_NOTHING_EVALUATED, "no service runs that a fault could test"))
             return
-        self._note_unsent_probes(settings)
+        self._check_unsent_probes(settings)
         values |= {"controls": "", "since": ""}  # they are for the audit and the report
         if values["app"] == options.REFERENCE_APP:
             values["app"] = running[0]
@@ -189,12 +192,15 @@ class _EnvironmentRun:
         self.writer.run.matrix = None
         return []
 
-    def _note_unsent_probes(self, settings: Settings) -> None:
-        """A probe in a tested namespace may be mistyped. Any other is taken to be for another environment."""
-        defined = replace(settings, environment="").load_profile().probes
-        if absent := sorted(defined.keys() - settings.load_profile().probes.keys()):
+    def _check_unsent_probes(self, settings: Settings) -> None:
+        """A probe may be for another environment. If its Service was renamed, the run would silently test less."""
+        absent = sorted(on_kind.adapt(self.policy).probes.keys() - settings.load_profile().probes.keys())
+        if absent:
             self._note(f"No probe is sent to {join_truncated(absent)}: kind has no such Service.")
-        self._expected += [each for each in absent if each.partition("/")[0] in self.installation.namespaces]
+        own = [each for each in absent if each.partition("/")[0] in self.installation.namespaces]
+        for service in installation.undeclared_services(self.installation.declaration, own):
+            problem = f"the policy has probes for {service}, but no environment has that Service; correct the name"
+            self._outcomes.append((EXIT_NOTHING_EVALUATED, problem))
 
     def _note(self, text: str) -> None:
         self._notes.append(text)
@@ -244,11 +250,11 @@ class _EnvironmentRun:
         self._outcomes.append((code, f"{title}: {outcome}"))
         self.writer.save()
 
-    def _conclude(self) -> int:
+    def _conclude(self, declared: Sequence[str]) -> int:
         run = self.writer.run
         code = worst_exit_code(code for code, _ in self._outcomes)
         reasons = "; ".join(reason for each, reason in self._outcomes if each)
-        environment_results.complete(run, self._obstacles, self._notes, self._expected)
+        environment_results.complete(run, self._obstacles, self._notes, declared)
         if code not in (0, EXIT_FAILED, EXIT_INTERRUPTED) and not run.problems:
             run.problems.append(reasons)  # so that no report says PASS
         self.writer.finish(model.State.INTERRUPTED if code == EXIT_INTERRUPTED else model.State.FINISHED, code)

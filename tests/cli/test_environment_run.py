@@ -8,9 +8,11 @@ import sys
 from pathlib import Path
 from unittest.mock import Mock
 
+import msgspec
 import pytest
 
-from evenkeel.base.profile import ProfileError
+from evenkeel.audit import opening
+from evenkeel.base.profile import ProfileError, on_kind
 from evenkeel.base.result import model
 from evenkeel.base.result import plan as plans
 from evenkeel.base.result.matrix import Scenario
@@ -168,8 +170,44 @@ def test_the_probes_of_other_environments_are_left_out(
 ) -> None:
     write(tmp_path, {"evenkeel.yaml": "probes: {staging/web: [{path: /}], prod/web: [{path: /}]}"})
     monkeypatch.setattr("evenkeel.chaos.context.settings._installed_services", lambda *_: {"staging/web"})
-    settings = Settings(profile="kind", policy=str(tmp_path / "evenkeel.yaml"), environment=environment)
+    settings = Settings(cluster="kind", policy=str(tmp_path / "evenkeel.yaml"), environment=environment)
     assert list(settings.load_profile().probes) == probed
+
+
+@pytest.mark.parametrize(("cluster", "is_used"), [("kind", False), ("kubeconfig", True)])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "probes: {shop/web: [{url: 'https://real.example/'}]}",
+        "traffic: {locustfile: users.py, host: 'https://real.example'}",
+        "journeys: ['real.example.py::buy']",
+        "prometheus: {url: 'https://real.example'}",
+        "grafana: {url: 'https://real.example'}",
+        "stop: {alerts: [real.example]}",
+        "nodes: {power: {switch_off: 'real.example {node}', switch_on: 'up {node}', state: 'is {node}'}}",
+    ],
+)
+def test_an_environment_on_kind_never_reaches_the_real_systems_of_the_policy(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, line: str, cluster: str, is_used: bool
+) -> None:
+    policy = str(write(tmp_path, {"evenkeel.yaml": line, "real.example.py": ""}) / "evenkeel.yaml")
+    monkeypatch.setattr("evenkeel.chaos.context.settings._installed_services", lambda *_: {"shop/web"})
+    of_faults = Settings(cluster=cluster, profile="kind", policy=policy, environment="staging").load_profile()
+    of_tests = opening.read_policy(opening.InputOptions(cluster=cluster, policy=policy, environment=["staging"]), {})
+    for each in (of_faults, of_tests):
+        assert ("real.example" in str(msgspec.to_builtins(each))) == bool(on_kind.ignored(each)) == is_used
+
+
+def test_a_probed_service_is_undeclared_only_if_no_environment_has_it(tmp_path: Path) -> None:
+    files = {"a.yaml": WEB, "b.yaml": "{apiVersion: v1, kind: Service, metadata: {name: cdn, namespace: shop}}"}
+    planned = plan(tmp_path, "{files: a.yaml}, prod: {files: b.yaml}", files)
+    assert installation.undeclared_services(planned.declaration, ["shop/cdn", "shop/old"]) == ["shop/old"]
+
+
+def test_a_namespace_outside_the_scope_is_not_tested(tmp_path: Path) -> None:
+    sources = "{sources: [{files: a.yaml, namespace: a}, {files: a.yaml, namespace: b}]}"
+    declared = plan(tmp_path, sources, {"a.yaml": HOOK}).declaration
+    assert installation.plan(declared, "staging", lambda namespace: namespace != "b").namespaces == ["a"]
 
 
 def test_the_rate_grows_towards_the_cpu_target_and_ends_at_its_limit() -> None:

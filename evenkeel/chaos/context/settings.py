@@ -14,7 +14,7 @@ from typing import Any
 import msgspec
 
 from evenkeel.base import profile as profiles
-from evenkeel.base.profile import Profile, measurements, policy_file
+from evenkeel.base.profile import Profile, measurements, on_kind, policy_file
 from evenkeel.base.wording import relative_path
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.aim import Aim
@@ -109,11 +109,15 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         """
         policy = policy_file.find_for_cluster(self._located(self.policy), [Path(self.start_directory)])
         profile = _load_profile(self.profile, policy, Path.cwd(), self.cluster, self.kubeconfig, self.context)
-        if self.environment and profile.probes:  # the policy also has those of the other environments
-            installed = _installed_services(self.cluster, self.kubeconfig, self.context)
-            probes = {service: each for service, each in profile.probes.items() if service in installed}
-            profile = msgspec.structs.replace(profile, probes=probes)
+        if on_kind.applies(self.cluster, self.environment):
+            profile = self._with_installed_probes(on_kind.adapt(profile))
         return measurements.add_to_profile(profile.for_namespace(self.namespace), self.dependencies_path)
+
+    def _with_installed_probes(self, profile: Profile) -> Profile:
+        """The policy also has the probes of the other environments."""
+        installed = _installed_services(self.cluster, self.kubeconfig, self.context)
+        probes = {service: each for service, each in profile.probes.items() if service in installed}
+        return msgspec.structs.replace(profile, probes=probes)
 
     @property
     def dependencies_path(self) -> Path:
@@ -146,7 +150,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         """
         cluster = clusters.open_cluster(self.cluster, self.kubeconfig, self.context)
         cluster.confined_to = _select_namespace(self.namespace, self.cluster, self.kubeconfig, self.context)
-        if self.policy:  # only a named policy has `nodes`, so this needs no detection and works while the API is down
+        # Only a named policy has `nodes`, so this needs no detection and works while the API is down.
+        if self.policy and not on_kind.applies(self.cluster, self.environment):
             cluster.configure_node_access(profiles.load(policy=Path(self._located(self.policy))).nodes)
         return cluster
 

@@ -51,8 +51,11 @@ def _name(application: Application, weakness: Weakness) -> str:
 
 def pytest_command(settings: Settings, path: str) -> str:
     """Return the command that runs the tests at `path` on the run's cluster."""
-    options = {name: getattr(settings, name) for name in ("cluster", "kubeconfig", "context", "namespace", "policy")}
+    names = ("cluster", "kubeconfig", "context", "namespace", "profile", "policy")
+    options = {name: getattr(settings, name) for name in names}
     given = [f"--{name}={value}" for name, value in options.items() if value and value != getattr(Settings(), name)]
+    if settings.environment:  # many projects have an --environment of their own
+        given.append(f"--evenkeel-environment={settings.environment}")
     consent = ["--allow-disruption", *(["--accept-outage"] if settings.accept_outage else [])]
     return shlex.join(["pytest", "-p", "evenkeel.testing", path, *given, *consent])
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
@@ -17,7 +17,6 @@ from evenkeel.sources.declared.declaration import Declaration
 from evenkeel.sources.formats.helm_chart import declared_release
 from evenkeel.sources.model import Document, Manifest, SourceError
 from evenkeel.sources.reconcile import is_installer
-from evenkeel.sources.repository import Repository
 
 DEFAULT_NAMESPACE = "default"
 
@@ -55,14 +54,14 @@ class Step:
 class Installation:
     """The steps in order. Each prerequisite must start before the next step. Only `namespaces` are tested."""
 
-    repository: Repository
+    declaration: Declaration
     prerequisites: Sequence[Step]
     steps: Sequence[Step]
     namespaces: Sequence[str]
 
 
-def plan(declaration: Declaration, name: str) -> Installation:
-    """Render an environment with its settings for kind.
+def plan(declaration: Declaration, name: str, in_scope: Callable[[str], bool] = lambda _: True) -> Installation:
+    """Render an environment with its settings for kind. A namespace that is not `in_scope` is only installed.
 
     Raises:
         SourceError: A source does not exist or is a dump, or the environment has nothing to test.
@@ -81,11 +80,23 @@ def plan(declaration: Declaration, name: str) -> Installation:
     steps = [
         step(replace(declared, sources=each, destination=destination, kind=OnKind())) for each in _batches(sources)
     ]
-    namespaces = sorted(filter(declared.has_namespace, _namespaces(steps, prerequisites)))
+    namespaces = sorted(
+        each for each in _namespaces(steps, prerequisites) if declared.has_namespace(each) and in_scope(each)
+    )
     if not namespaces:
         reasons = (f"{gap.name}: {gap.reason}" for each in steps for gap in each.gaps)
         raise SourceError(f"environment {name} has no workload to test: {next(reasons, 'check its declaration')}")
-    return Installation(declaration.repository, prerequisites, steps, namespaces)
+    return Installation(declaration, prerequisites, steps, namespaces)
+
+
+def undeclared_services(declaration: Declaration, services: Collection[str]) -> list[str]:
+    """Return those of these NAMESPACE/NAME that no environment has. It raises like `plan`."""
+    left = set(services)
+    for name, declared in declaration.environments.items():
+        if left and not declared.sources[0].dump:
+            found = (each for each in rendering.documents(declaration, name).documents if each.kind == "Service")
+            left -= {f"{each.namespace or DEFAULT_NAMESPACE}/{each.name}" for each in found}
+    return sorted(left)
 
 
 def _namespaces(steps: Sequence[Step], prerequisites: Sequence[Step]) -> set[str]:
@@ -114,7 +125,8 @@ def _step(declaration: Declaration, name: str) -> Step:
         release = declared_release(declaration.repository, declared.sources[0])
         with_hooks = helm.in_namespace(helm.template(declaration.repository, release).documents, release.namespace)
         with_hooks = [each for each in with_hooks if _is_part_of_installation(each)]
-        return Step(label, with_hooks, rendered.gaps, release)
+        if own or declared.has_namespace(release.namespace or DEFAULT_NAMESPACE):
+            return Step(label, with_hooks, rendered.gaps, release)
     return Step(label, own, rendered.gaps)
 
 

@@ -225,7 +225,7 @@ def _waive_accepted_errors(
 ) -> None:
     """Waive the latest figure if accepted weaknesses of starting or stopping pods explain all of its failures."""
     track = recording.subject
-    steps = list(pairwise(track.samples_between()))
+    steps = list(pairwise(track.samples_between(recording.span[0])))
     times = {
         WeaknessKind.READY_TOO_EARLY: [new.at for old, new in steps if new.ready > old.ready],
         WeaknessKind.CUT_AT_SHUTDOWN: [

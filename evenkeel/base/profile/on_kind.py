@@ -1,0 +1,30 @@
+"""Adapts a policy that was written for the real clusters to an environment that is installed on kind."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile.fields import Profile
+
+KIND = "kind"  # the name of the provider, and of its built-in profile
+_REAL_SYSTEM_KEYS = ("nodes", "prometheus", "grafana", "corroboration", "objectives", "stop", "traffic", "journeys")
+
+
+def applies(provider: str, environment: str) -> bool:
+    """Return whether a run tests the copy of a declared environment on kind."""
+    return provider == KIND and bool(environment)
+
+
+def adapt(profile: Profile) -> Profile:
+    """Return the profile without what reaches a real system. No fault on kind disturbs that, so each would pass."""
+    defaults = Profile()
+    inside = {service: tuple(each for each in probes if not each.url) for service, probes in profile.probes.items()}
+    probes = {service: each for service, each in inside.items() if each}
+    return replace(profile, probes=probes, **{key: getattr(defaults, key) for key in _REAL_SYSTEM_KEYS})
+
+
+def ignored(profile: Profile) -> list[str]:
+    """Return what `adapt` removes from this profile, in words."""
+    adapted = adapt(profile)
+    keys = [f"`{key}`" for key in _REAL_SYSTEM_KEYS if getattr(profile, key) != getattr(adapted, key)]
+    return keys if adapted.probes == profile.probes else [*keys, "the probes with `url`"]
