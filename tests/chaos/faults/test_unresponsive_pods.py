@@ -76,6 +76,12 @@ class RunningPod:
         procs = f"{self.cgroup}/cgroup.procs"
         self.node.run(f"while grep -q . {procs}; do kill -KILL $(cat {procs}); sleep 0.05; done")
 
+    def processes(self) -> str:
+        """Return the PID, name, state and parent of each process, which tell a stopped one from one that has ended."""
+        return self.node.run(
+            f"for pid in $(cat {self.cgroup}/cgroup.procs); do cut -d' ' -f-4 /proc/$pid/stat; done"
+        ).stdout
+
     def has_leftovers(self) -> bool:
         return bool(self.node.run(f"ls -d {timer.STATE_DIR}; nsenter --net=/run/netns/pod nft list tables").stdout)
 
@@ -158,7 +164,7 @@ def test_processes_that_fork_meanwhile_are_frozen_too(chaos: Chaos, pod: Running
         assert soon(lambda: pod.node.run("cat /run/work").stdout)
         freeze.start()
         assert pod.node.check_output(": > /run/work; sleep 1; cat /run/work") == ""
-    assert soon(lambda: pod.node.check_output("cat /run/work"))
+    assert soon(lambda: pod.node.check_output("cat /run/work")), pod.processes()
 
 
 def test_the_rollback_spares_another_process_with_the_same_pid(chaos: Chaos, pod: RunningPod) -> None:
