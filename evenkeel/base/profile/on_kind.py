@@ -16,7 +16,7 @@ def applies(provider: str, environment: str) -> bool:
 
 
 def adapt(profile: Profile) -> Profile:
-    """Return the profile without what reaches a real system. No fault on kind disturbs that, so each would pass."""
+    """Return the profile without the settings for real systems, whose responses would hide an outage on kind."""
     defaults = Profile()
     inside = {service: tuple(each for each in probes if not each.url) for service, probes in profile.probes.items()}
     probes = {service: each for service, each in inside.items() if each}

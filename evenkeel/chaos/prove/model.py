@@ -25,7 +25,7 @@ class Service:
     row: Row
     aliases: frozenset[str] = frozenset()  # NAMESPACE/NAME of all Services with these pods
     headless: frozenset[str] = frozenset()  # those of them without a cluster IP
-    ports: int = 1  # the most ports of its pods to which one of them leads
+    ports: int = 1  # the number of target ports of the Service that has the most
     nodes: frozenset[str] = frozenset()  # those that run a Ready pod
     replicas: int = 1
     revision: str = ""  # changes with the pod template and the number of replicas

@@ -1,4 +1,4 @@
-"""Events of the core API group. They are read where they are needed, and are no part of a snapshot."""
+"""Events of the core API group. Snapshots do not include them."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ class InvolvedObject(Reference):
 
 
 class Event(Object):
-    """Something that has happened to an object `count` times."""
+    """A Kubernetes Event. `count` is how often it has occurred."""
 
     involved_object: InvolvedObject = default_instance(InvolvedObject)
     reason: str = ""

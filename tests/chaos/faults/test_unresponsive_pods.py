@@ -77,7 +77,7 @@ class RunningPod:
         self.node.run(f"while grep -q . {procs}; do kill -KILL $(cat {procs}); sleep 0.05; done")
 
     def processes(self) -> str:
-        """Return the PID, name, state and parent of each process, which tell a stopped one from one that has ended."""
+        """Return the PID, name, state and parent of each process of the pod. State T means stopped."""
         return self.node.run(
             f"for pid in $(cat {self.cgroup}/cgroup.procs); do cut -d' ' -f-4 /proc/$pid/stat; done"
         ).stdout
