@@ -92,7 +92,7 @@ def _gap_lines(plan_run: PlanRun) -> str:
 
 
 def _show_plan(plan_run: PlanRun) -> None:
-    text = prove_text.plan_text(plan_run.plan, plan_run.blast_radii(), plan_run.scope.name, _namespace_prefix(plan_run))
+    text = prove_text.plan_text(plan_run.plan, plan_run.dry_runs(), plan_run.scope.name, _namespace_prefix(plan_run))
     _echo(text + _gap_lines(plan_run) + "\n")
 
 

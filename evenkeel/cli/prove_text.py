@@ -13,6 +13,7 @@ from evenkeel.base.result.plan import PlanResult, Untested, WeaknessKind
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.coverage import Caveat
 from evenkeel.chaos.prove.findings import Findings
@@ -44,8 +45,8 @@ NOTE_WIDTH = 145  # two lines
 MAX_LINES = 6  # of each list below the weaknesses; the report has all
 
 
-def plan_text(plan: Plan, blast_radii: Sequence[Sequence[str]], name: str, prefix: str) -> str:
-    """Return the plan for the service or namespace `name`. `blast_radii` has one entry for each fault."""
+def plan_text(plan: Plan, dry_runs: Sequence[runner.Plan], name: str, prefix: str) -> str:
+    """Return the plan for the service or namespace `name`. `dry_runs` has one entry for each fault."""
     subjects = [subject for fault in plan.faults for subject in fault.subjects]
     total = len(subjects) + len(plan.untested)
     duration = f", in about {matrix.format_estimate(plan.seconds)}" if plan.faults else ""
@@ -57,12 +58,13 @@ def plan_text(plan: Plan, blast_radii: Sequence[Sequence[str]], name: str, prefi
             tested = [subject.service.removeprefix(prefix) for subject in fault.subjects]
             lines.append(f"       tests {join_truncated(tested, 8)}")
     lines += [REPAIR_NOTE] if plan.faults else []
-    if accepted := sorted({service for services in blast_radii for service in services}):
+    if accepted := sorted({service for dry_run in dry_runs for service in dry_run.blast_radius}):
         lines.append(f"Accepted outages: {', '.join(accepted)}.")
     if any(fault.hits_nodes for fault in plan.faults):
         lines.append("Faults on nodes and zones also hit the pods of other namespaces.")
-    if plan.faults and not any(blast_radii):
+    if plan.faults and not accepted:
         lines.append("No fault takes the last Ready pod of a service.")
+    lines += sorted({f"Risk to data: {overlap}." for dry_run in dry_runs for overlap in dry_run.overlaps})
     return "\n".join([*lines, *untested_section(plan.untested, prefix)])
 
 

@@ -196,17 +196,17 @@ class Rest:
             if error.status != 404 or not missing_ok:
                 raise
 
-    def delete_by_uid(self, path: str, uid: str, *, immediately: bool = False, missing_ok: bool = True) -> None:
+    def delete_by_uid(self, path: str, uid: str, *, grace_s: int | None = None, missing_ok: bool = True) -> None:
         """Delete the object at `path` only if it has this UID, so that a replacement with the same name is safe.
 
-        `immediately` sets the grace period to 0. The request is retried once if the connection closes.
+        `grace_s` replaces its own grace period. The request is retried once if the connection closes.
 
         Raises:
             RestError: The request failed.
         """
         options: dict[str, Any] = {"preconditions": {"uid": uid}}
-        if immediately:
-            options["gracePeriodSeconds"] = 0
+        if grace_s is not None:
+            options["gracePeriodSeconds"] = grace_s
         try:
             self.delete(path, body=options, missing_ok=missing_ok)
         except ConnectionClosedError:

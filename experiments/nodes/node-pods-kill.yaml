@@ -1,7 +1,7 @@
 title: All pods of the application on one node are killed
 description: >-
-  The pods on the worker that runs most of them are deleted at once, without a grace period. The other pods must
-  keep serving, and replacements must be Ready soon.
+  The pods on the worker that runs most of them are killed at once, as by `pod-kill`. The other pods must keep
+  serving, and replacements must be Ready soon.
 tags: [F-03]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

@@ -1,7 +1,8 @@
 title: A pod of the application is killed
 description: >-
   The other pods must keep serving, and a replacement must be Ready soon. The target `kill` deletes the pod without
-  a grace period, and the target `delete` deletes it as a rolling update would.
+  a grace period, or with one second if its successor would share its volume or its StatefulSet identity. The target
+  `delete` deletes it as a rolling update would.
 tags: [F-01]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

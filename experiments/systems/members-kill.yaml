@@ -1,7 +1,7 @@
 title: All members of a stateful system are killed
 description: >-
-  They are deleted at once, without a grace period. The system must serve again without help, and no acknowledged
-  write may be missing.
+  They are killed at once, as by `pod-kill`. The system must serve again without help, and no acknowledged write may
+  be missing.
 tags: [F-48]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

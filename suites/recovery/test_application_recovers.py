@@ -15,7 +15,7 @@ from evenkeel.testing import Chaos, control
     source="F-01",
 )
 def test_pod_kill_is_survived(chaos: Chaos) -> None:
-    """One Ready pod of the monitored application is killed without a grace period. Every target's longest outage must
+    """One Ready pod of the monitored application is killed abruptly. Every target's longest outage must
     stay within the policy's recovery objective for F-01, and a replacement must be Ready in time.
     """
     kill = chaos.measure("pod-kill", target="kill")

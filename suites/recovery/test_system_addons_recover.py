@@ -17,7 +17,7 @@ from evenkeel.testing import Chaos, control
     set="complete",
 )
 def test_traffic_continues_without_kube_proxy(chaos: Chaos) -> None:
-    """On the worker with the most pods of the monitored application kube-proxy is killed without a grace period, while
+    """On the worker with the most pods of the monitored application kube-proxy is killed abruptly, while
     a pod on that worker keeps resolving a name and calling a Service. No target's outage may be longer than
     the policy's recovery objectives for F-07, and the DaemonSet must replace the pod in time.
     """
@@ -36,7 +36,7 @@ def test_traffic_continues_without_kube_proxy(chaos: Chaos) -> None:
     set="complete",
 )
 def test_dns_recovers_after_its_pods_are_killed(chaos: Chaos) -> None:
-    """One pod of CoreDNS is killed without a grace period, and in a second experiment all of them, while a pod of the
+    """One pod of CoreDNS is killed abruptly, and in a second experiment all of them, while a pod of the
     monitored application or a probe pod keeps resolving a name. Names must be resolved again, and as many DNS pods as
     before must be Ready, within the policy's recovery objectives for F-19.
     """

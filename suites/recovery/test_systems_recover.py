@@ -16,7 +16,7 @@ from evenkeel.testing import Chaos, Expect, Workloads, control
     set="complete",
 )
 def test_leader_kill_causes_a_failover(chaos: Chaos, workloads: Workloads, expect: Expect) -> None:
-    """For each system that is installed as by `evenkeel lab add`, the leader's pod is killed without a grace period.
+    """For each system that is installed as by `evenkeel lab add`, the leader's pod is killed abruptly.
     Another member, or the recreated pod, must become the leader. Within the policy's recovery objectives for F-27, the
     system must serve its own clients and all members must be Ready again. If the system's client library is installed,
     no write that was acknowledged meanwhile may be lost.

@@ -52,7 +52,7 @@ def plan_run_with(findings: Findings, directory: Path) -> Mock:
     plan_run.estimates.matrix = Matrix(rows=[SHOP.services["shop/cart"].row])
     plan_run.settings = Settings(profile="kubeadm", run_directory=str(directory))
     plan_run.plan = Plan([], [])
-    plan_run.blast_radii.return_value = []
+    plan_run.dry_runs.return_value = []
     plan_run.untested.return_value = []
     return plan_run
 

@@ -81,7 +81,7 @@ def test_an_object_is_deleted_once_when_the_first_connection_closes(
     api.connections_to_close = 1
     api.processed = processed
     api.successor = successor
-    rest.delete_by_uid(POD_PATH, "first", immediately=True, missing_ok=False)
+    rest.delete_by_uid(POD_PATH, "first", grace_s=0, missing_ok=False)
     assert (api.uid, api.request_count) == (successor, 2)
 
 

@@ -48,6 +48,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     rollback_description: str = msgspec.field(name="undo")
     refusals: list[str]
     blast_radius: list[str] = []  # the services whose last Ready pod would be hit
+    overlaps: list[str] = []  # the pods that Kubernetes may run beside their successors, on one volume
     not_applicable: str = ""  # why this cluster cannot have the fault at all
 
 
@@ -167,6 +168,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
         rollback_description=undo,
         refusals=refusals,
         blast_radius=radius.describe(),
+        overlaps=radius.overlaps,
         not_applicable=experiment_run.not_applicable,
     )
 

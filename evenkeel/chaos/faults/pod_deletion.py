@@ -7,8 +7,9 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_dns, replacements
 from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.faults.observers import FaultObserver, Poll, Steps
-from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import pod_poller
+from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource_path
@@ -42,22 +43,21 @@ def pod_uids(context: ExperimentContext, victim: Victim) -> Evidence:
 
 
 def delete_pods(context: ExperimentContext, victim: Victim) -> None:
-    """Delete the victim's pods, without a grace period unless the target is `GRACEFUL_DELETE_TARGET`.
+    """Delete the victim's pods, with the shortest safe grace period unless the target is `GRACEFUL_DELETE_TARGET`.
 
     They are deleted concurrently. Otherwise the first would be replaced while the last still serves.
 
     Raises:
-        RestError: A pod could not be deleted, or was already gone.
+        ClusterError: A pod could not be deleted, or was already gone.
     """
-    uids = _uids_by_name(victim)
-
-    def delete(name: str) -> None:
-        path = resource_path("pods", victim.namespace, name)
-        context.rest.delete_by_uid(
-            path, uids[name], immediately=victim.target != GRACEFUL_DELETE_TARGET, missing_ok=False
-        )
-
-    run_concurrently(delete, list(uids))
+    pods = {}
+    for name, uid in _uids_by_name(victim).items():
+        pod = context.pod(victim.namespace, name)
+        if pod is None or pod.metadata.uid != uid:
+            raise NoVictimError(f"Pod {victim.namespace}/{name} was gone before the fault; run the fault again")
+        pods[name] = pod
+    kill = victim.target != GRACEFUL_DELETE_TARGET
+    run_concurrently(lambda name: overlap.delete_pod(context.rest, pods[name], kill=kill, missing_ok=False), list(pods))
 
 
 def system_pods(context: ExperimentContext, selector: str) -> list[Pod]:

@@ -135,4 +135,5 @@ def dry_run(application: Application, planned: PlannedFault, settings: Settings)
         plans[0],
         refusals=[refusal for plan in plans for refusal in plan.refusals],
         blast_radius=list(dict.fromkeys(service for plan in plans for service in plan.blast_radius)),
+        overlaps=[overlap for plan in plans for overlap in plan.overlaps],
     )

@@ -9,9 +9,10 @@ from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import consent
+from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.blast_radius import Footprint, read_affected
 from evenkeel.kube.clusters.cluster import ClusterError
-from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.rest import Rest
 
 POLL_S = 0.5
 RESTART_TIMEOUT_S = 180.0  # for each pod
@@ -31,10 +32,13 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
     """Delete the pods of `app` gracefully and one at a time, and wait until they are gone and have been replaced.
 
     Raises:
-        ClusterError: That would need consent to an outage, a request failed, or a replacement did not become Ready.
+        ClusterError: That would need consent to an outage or give a volume two writers, a request failed, or a
+            replacement did not become Ready.
     """
     context = _context(settings, [app])
     pods = [pod for pod in context.app_pods() if not pod.metadata.deletion_timestamp]
+    if overlaps := overlap.after_any_deletion(pods, pods):
+        raise ClusterError(f"{app} was not restarted: {overlaps[0]}; scale it to zero and back yourself")
     confined = bool(context.cluster.confined_to)
     footprints = [Footprint(uids=[pod.metadata.uid], namespace=pod.namespace) for pod in pods]
     radius = consent.BlastRadius(read_affected(context.rest, footprints, confined=confined))
@@ -44,7 +48,7 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
         if was_interrupted():  # a signal does not reach this thread
             return
         original = {each.metadata.uid for each in context.app_pods()}
-        context.rest.delete_by_uid(resource_path("pods", pod.namespace, pod.name), pod.metadata.uid)
+        overlap.delete_pod(context.rest, pod)
         for _ in attempts(RESTART_TIMEOUT_S, POLL_S):
             current = {each.metadata.uid: each for each in context.app_pods()}
             if pod.metadata.uid not in current and any(current[uid].ready for uid in current.keys() - original):

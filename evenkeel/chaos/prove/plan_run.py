@@ -28,6 +28,7 @@ from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.prove import estimation, health, peak_load, recording, reproducers
@@ -145,9 +146,9 @@ class PlanRun:
         """Stop the clients, and remove their pods."""
         self._traffic.close()
 
-    def blast_radii(self) -> list[list[str]]:
-        """Return what each fault of the plan would take down."""
-        return [self._replanner.dry_run(self.application, fault).blast_radius for fault in self.plan.faults]
+    def dry_runs(self) -> list[runner.Plan]:
+        """Return what each fault of the plan would hit."""
+        return [self._replanner.dry_run(self.application, fault) for fault in self.plan.faults]
 
     def run_faults(self, was_interrupted: Callable[[], bool], on_start: FaultCallback, on_result: FaultCallback) -> str:
         """Run the first fault of the plan until it has none. Return why the run ends before that, if it does."""

@@ -13,6 +13,7 @@ from http import HTTPStatus
 
 import msgspec
 
+from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube.objects.networking import EndpointSlice
 from evenkeel.kube.objects.pod import Pod
@@ -103,10 +104,24 @@ def read_affected(
     """
     services: set[AffectedService] = set()
     for namespace in {footprint.namespace for footprint in footprints}:
-        pods_path = resource_path("pods", namespace) if namespace else "/api/v1/pods"
-        pods = rest.items(pods_path, Pod, timeout_s=LIST_TIMEOUT_S)
+        pods = read_pods(rest, namespace)
         services.update(affected(footprints, pods, _read_slices(rest, namespace, confined), others, under_test))
     return sorted(services)
+
+
+def read_overlaps(rest: Rest, footprints: Sequence[Footprint]) -> list[str]:
+    """Describe the pods in `footprints` that Kubernetes itself runs beside their successors. Raises `RestError`."""
+    overlaps: set[str] = set()
+    for namespace in {footprint.namespace for footprint in footprints}:
+        pods = read_pods(rest, namespace)
+        victims = [pod for pod in pods if any(footprint.includes(pod) for footprint in footprints)]
+        overlaps.update(overlap.after_any_deletion(victims, pods), overlap.without_grace_period(victims))
+    return sorted(overlaps)
+
+
+def read_pods(rest: Rest, namespace: str) -> list[Pod]:
+    """Return the pods of a namespace, or of all if it is empty. Raises `RestError`."""
+    return rest.items(resource_path("pods", namespace) if namespace else "/api/v1/pods", Pod, timeout_s=LIST_TIMEOUT_S)
 
 
 def _read_slices(rest: Rest, namespace: str, confined: bool) -> list[EndpointSlice]:

@@ -277,6 +277,10 @@ class EphemeralVolume(Model):
     """A volume whose claim is created and deleted with the pod."""
 
 
+class DownwardAPIVolume(Model):
+    """A volume with fields of its pod."""
+
+
 class Volume(Model):
     """An entry of a pod's `volumes`."""
 
@@ -289,6 +293,7 @@ class Volume(Model):
     projected: Projected | None = None
     nfs: NFSExport | None = None
     ephemeral: EphemeralVolume | None = None
+    downward_api: DownwardAPIVolume | None = msgspec.field(default=None, name="downwardAPI")
 
 
 class Requirement(Model):

@@ -100,7 +100,7 @@ def test_kill_is_verified_only_when_the_uid_of_every_victim_is_gone() -> None:
 def test_only_the_pods_chosen_are_killed_each_by_its_uid() -> None:
     deleted: list[tuple[str, str]] = []
     rest = SimpleNamespace(delete_by_uid=lambda path, uid, **options: deleted.append((path, uid)))
-    CorednsKill().inject(context(rest=rest), Victim.from_pods(pod("dns-1", "u1")))
+    CorednsKill().inject(context(rest=rest, pod=lambda _, name: pod(name, "u1")), Victim.from_pods(pod("dns-1", "u1")))
     assert deleted == [("/api/v1/namespaces/kube-system/pods/dns-1", "u1")]
 
 

@@ -11,7 +11,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.safety.blast_radius import AffectedService, Footprint, read_affected
+from evenkeel.chaos.safety.blast_radius import AffectedService, Footprint, read_affected, read_overlaps
 from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -24,6 +24,7 @@ class BlastRadius(msgspec.Struct, frozen=True):
     services: list[AffectedService] = []
     error: str = ""
     footprints: Sequence[Footprint] = ()
+    overlaps: list[str] = []  # the pods that Kubernetes may run beside their successors, on one volume
 
     def describe(self) -> list[str]:
         """Return one line for each service, or one that says why they are unknown."""
@@ -39,7 +40,7 @@ def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> Bl
         others = context.other_faults.footprints if context.other_faults else ()
         confined = bool(context.cluster.confined_to)
         services = read_affected(context.rest, footprints, others, confined=confined, under_test=context.app)
-        return BlastRadius(services, footprints=footprints)
+        return BlastRadius(services, footprints=footprints, overlaps=read_overlaps(context.rest, footprints))
     except ClusterError as error:
         return BlastRadius(error=str(error))
 

@@ -95,6 +95,8 @@ def _accept(run: ExperimentRun, victim: Victim) -> None:
     radius = consent.blast_radius(run.context, run.fault, victim)
     if refused := refusals(run, victim, radius):
         raise RefusedError(refused)
+    for overlap in radius.overlaps:
+        progress.report(f"risk to data: {overlap}")
     run.victim = victim
     run.injection.footprints = radius.footprints
     run.injection.blast_radius = radius.describe()

@@ -18,6 +18,7 @@ import msgspec
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.faults.changes import revision_history
 from evenkeel.chaos.faults.pods.revisions import kept_pods
+from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
 from evenkeel.chaos.safety.state import refuse_foreign
 from evenkeel.kube.clusters.cluster import Cluster
@@ -166,4 +167,4 @@ def _force_rollback(rest: Rest, path: str) -> None:
     for pod in rest.items(resource_path("pods", workload.namespace), Pod, query):
         is_own = pod.controller and (pod.controller.kind, pod.controller.name) == (workload.kind, workload.name)
         if is_own and not (pod.ready or pod.metadata.deletion_timestamp or pod.name in kept_pods(workload)):
-            rest.delete_by_uid(resource_path("pods", pod.namespace, pod.name), pod.metadata.uid)
+            overlap.delete_pod(rest, pod)

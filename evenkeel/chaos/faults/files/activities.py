@@ -15,18 +15,20 @@ from collections.abc import Iterable, Iterator, Mapping, Set
 from copy import deepcopy
 from string import Template
 from typing import Any, Literal
+from urllib.parse import parse_qsl
 
 import msgspec
 
 from evenkeel.chaos.faults.experiment import TOOLKIT
 from evenkeel.chaos.faults.files import commands
-from evenkeel.chaos.faults.files.commands import ALL_NAMESPACES, CLUSTER_OPTIONS, NAMESPACE
+from evenkeel.chaos.faults.files.commands import ALL_NAMESPACES, CLUSTER_OPTIONS, FORCE_DELETION, NAMESPACE
 
 Document = Mapping[str, Any]
 """An experiment file, or a part of one."""
 Section = Literal["configuration", "hypothesis", "method", "rollbacks", "controls"]
 
 _NAMESPACE_ARGUMENTS = ("ns", "namespace", "pod_namespace", "namespaces_selectors", "target_namespaces_selectors")
+_GRACE_PERIOD_ARGUMENTS = ("grace_period", "grace_period_seconds", "gracePeriod", "gracePeriodSeconds")
 
 
 class Activity(msgspec.Struct, frozen=True, kw_only=True):
@@ -38,6 +40,7 @@ class Activity(msgspec.Struct, frozen=True, kw_only=True):
     function: str = ""  # set only for a function of chaostoolkit-kubernetes
     arguments: Document = {}  # of `function`, with its defaults and the variables that are known before the run
     namespaces: frozenset[str] = frozenset()  # those that it is known to change
+    force_deletes_in: frozenset[str] = frozenset()  # the namespaces in which it may remove a pod that still runs
     connection: tuple[tuple[str, str], ...] = ()  # its own choice of a cluster, such as ("KUBERNETES_CONTEXT", "prod")
 
 
@@ -161,7 +164,9 @@ def _activity(step: Document, variables: Document, declared: Set[str]) -> Activi
     if step.get("type") == "probe" and provider.get("method", "GET").upper() in ("GET", "HEAD"):
         return Activity(name=name, read_only=True)
     url = substitute(provider["url"], variables, {})
-    return Activity(name=name, namespaces=frozenset(commands.namespaces_in_paths(url)))
+    namespaces = frozenset(commands.namespaces_in_paths(url))
+    options = [arguments, dict(parse_qsl(url.partition("?")[2]))]
+    return Activity(name=name, namespaces=namespaces, force_deletes_in=_force_deletions(options, namespaces))
 
 
 def _python(name: str, module: str, function_name: str, arguments: Document, declared: Set[str]) -> Activity:
@@ -171,19 +176,30 @@ def _python(name: str, module: str, function_name: str, arguments: Document, dec
     function = getattr(importlib.import_module(module), function_name, None) if _is_chaosk8s(module) else None
     # A module also exposes what it imports, so only the place of the definition says what a function is.
     if function is None or not _is_chaosk8s(function.__module__):
-        return Activity(name=name, namespaces=_plausible(_namespaces(arguments), declared), connection=settings)
+        namespaces = _plausible(_namespaces(arguments), declared)
+        forced = _force_deletions(arguments, namespaces)
+        return Activity(name=name, namespaces=namespaces, force_deletes_in=forced, connection=settings)
     if function.__module__.endswith(".probes"):
         return Activity(name=name, read_only=True, connection=settings)
     parameters = inspect.signature(function).parameters.values()
     arguments = {each.name: each.default for each in parameters if each.default is not each.empty} | dict(arguments)
     is_about_namespace = function.__module__ == "chaosk8s.namespace.actions"
+    namespaces = _namespaces({"ns": arguments["name"]} if is_about_namespace else arguments)
+    deletes_nodes = function.__name__ == "delete_nodes"  # Kubernetes then force-deletes their pods
     return Activity(
         name=name,
         function=function.__name__,
         arguments=arguments,
-        namespaces=_namespaces({"ns": arguments["name"]} if is_about_namespace else arguments),
+        namespaces=namespaces,
+        force_deletes_in=frozenset({ALL_NAMESPACES}) if deletes_nodes else _force_deletions(arguments, namespaces),
         connection=settings,
     )
+
+
+def _force_deletions(arguments: object, namespaces: frozenset[str]) -> frozenset[str]:
+    """Return the namespaces that a call may hit, if one of its arguments may be a grace period of zero."""
+    periods = (part.get(key) for part in _mappings(arguments) for key in _GRACE_PERIOD_ARGUMENTS)
+    return frozenset(namespaces or {ALL_NAMESPACES}) if any(map(commands.may_be_zero, periods)) else frozenset()
 
 
 def _namespaces(arguments: Document) -> frozenset[str]:
@@ -213,7 +229,8 @@ def _process(name: str, path: str, arguments: Any, declared: Set[str]) -> Activi
     return Activity(
         name=name,
         namespaces=_plausible((value for key, value in settings if key == NAMESPACE), declared),
-        connection=tuple((key, value) for key, value in settings if key != NAMESPACE),
+        force_deletes_in=frozenset(value for key, value in settings if key == FORCE_DELETION),
+        connection=tuple((key, value) for key, value in settings if key in CLUSTER_OPTIONS),
     )
 
 

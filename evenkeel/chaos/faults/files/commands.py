@@ -20,16 +20,20 @@ CLUSTER_OPTIONS = {
 """The settings that select a cluster, and the options that do the same."""
 NAMESPACE = "namespace"
 ALL_NAMESPACES = "*"
+FORCE_DELETION = "force-deletion"
 
 _CLIENTS = ("kubectl", "oc", "helm")
 _READS = ("get", "describe", "logs", "top", "wait", "events", "rollout status", "list", "ls", "status", "history")
 _NAMESPACE_KINDS = ("ns", "namespace", "namespaces")
-_OTHER_OPTIONS = ("-o", "--output", "-p", "--type", "-v", "--as", "--timeout", "--request-timeout", "--grace-period")
+_OTHER_OPTIONS = ("-o", "--output", "-p", "--type", "-v", "--as", "--timeout", "--request-timeout")
 _OPERATORS = "();|&`\n"
 
 
 def settings(script: str, environment: Mapping[str, str]) -> Iterator[tuple[str, str]]:
-    """Yield `NAMESPACE` with each namespace that `script` changes, and each of `CLUSTER_OPTIONS` with its value."""
+    """Yield `NAMESPACE` with each namespace that `script` changes, and each of `CLUSTER_OPTIONS` with its value.
+
+    `FORCE_DELETION` comes with each namespace in which it may remove a pod whose processes still run.
+    """
     variables = dict(environment)
     for command in _commands(script):
         words = [Template(word).safe_substitute(variables) for word in command]
@@ -84,6 +88,7 @@ def _client_settings(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
     known = {**CLUSTER_OPTIONS, NAMESPACE: ("-n", "--namespace"), "selector": ("-l", "--selector"), "_": _OTHER_OPTIONS}
     for name, flags in known.items():
         parser.add_argument(*flags, dest=name, nargs="?")
+    parser.add_argument("--grace-period", nargs="?")
     end = next((index for index, word in enumerate(arguments) if word in ("--", "#")), None)
     options, rest = parser.parse_known_args(arguments[:end])
     yield from ((name, value) for name in CLUSTER_OPTIONS if (value := getattr(options, name)))
@@ -93,6 +98,10 @@ def _client_settings(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
     namespaces = [options.namespace] if options.namespace else []
     if {"-A", "--all-namespaces", "--all-namespaces=true"} & set(rest):
         namespaces.append(ALL_NAMESPACES)
+    if _abandons_nodes(operands, options.grace_period):
+        yield FORCE_DELETION, ALL_NAMESPACES
+    elif operands[:1] in (["delete"], ["replace"]) and _is_forced(rest, options.grace_period):
+        yield from ((FORCE_DELETION, name) for name in namespaces or [ALL_NAMESPACES])
     match operands:
         case ["config", "use-context", context, *_]:
             yield "KUBERNETES_CONTEXT", context
@@ -103,6 +112,27 @@ def _client_settings(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
         if name and kind.lower() in _NAMESPACE_KINDS:
             namespaces.append(name)
     yield from ((NAMESPACE, name) for name in [*namespaces, *namespaces_in_paths(" ".join(rest))])
+
+
+def may_be_zero(grace_period: object) -> bool:
+    """Return whether a grace period is set, and is not known to differ from zero."""
+    return grace_period is not None and not re.fullmatch(r"-?[1-9]\d*", str(grace_period))
+
+
+def _is_forced(words: Sequence[str], grace_period: str | None) -> bool:
+    """kubectl deletes at once only with --force, for which the grace period is zero unless it is positive."""
+    has_force = not {"--force", "--force=true"}.isdisjoint(words)
+    return has_force and not re.fullmatch(r"[1-9]\d*", grace_period or "")
+
+
+def _abandons_nodes(operands: Sequence[str], grace_period: str | None) -> bool:
+    """Kubernetes force-deletes the pods of a node that is deleted or out of service."""
+    match operands:
+        case ["drain", *_] | ["adm", "drain", *_]:
+            return may_be_zero(grace_period)
+        case ["delete", kind, *_]:
+            return kind.partition("/")[0].lower() in ("no", "node", "nodes")
+    return any(word.startswith("node.kubernetes.io/out-of-service") and not word.endswith("-") for word in operands)
 
 
 def namespaces_in_paths(text: str) -> list[str]:

@@ -23,7 +23,14 @@ from evenkeel.chaos.faults.experiment import Experiment, calls_builtin_fault, fr
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import Ending
 from evenkeel.chaos.faults.files import activities, evidence, execution
-from evenkeel.chaos.faults.files.footprint import CORDON_ACTIONS, SCALE_ACTIONS, footprints, is_bounded, selected_nodes
+from evenkeel.chaos.faults.files.footprint import (
+    CORDON_ACTIONS,
+    SCALE_ACTIONS,
+    footprints,
+    is_bounded,
+    require_safe_deletion,
+    selected_nodes,
+)
 from evenkeel.chaos.faults.nodes.eviction import cordon
 from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
 from evenkeel.chaos.faults.victim import Victim
@@ -128,7 +135,7 @@ class Custom(Fault):
         return list(dict.fromkeys(each.name for each in self._changes if not is_bounded(each)))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the experiment as its own victim. Raises `ClusterError` if it was written for another cluster."""
+        """Return the experiment as its own victim. Raises `ClusterError` if it is unsafe, or for another cluster."""
         name, cluster, _ = kubeconfig.entries(context.cluster.kubeconfig, context.cluster.context)
         own = {"KUBERNETES_CONTEXT": name, "KUBERNETES_HOST": cluster["server"]}
         for setting, value in self._connection:
@@ -142,6 +149,8 @@ class Custom(Fault):
             context.app_namespace if activities.reveal(self._document, each) == context.app_namespace else each
             for each in self._namespaces
         }
+        for activity in self._changes:
+            require_safe_deletion(context.rest, activity)
         called = ", ".join(dict.fromkeys(each.function or each.name for each in self._changes))
         cordons = [each for each in self._changes if each.function == "cordon_node" and is_bounded(each)]
         nodes = sorted({node.name for each in cordons for node in selected_nodes(context.rest, each.arguments)})

@@ -7,8 +7,9 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from evenkeel.chaos.faults.files.activities import Activity, variable_names
-from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.faults.files.activities import Activity, is_namespace_name, variable_names
+from evenkeel.chaos.safety import overlap
+from evenkeel.chaos.safety.blast_radius import Footprint, read_pods
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
@@ -44,10 +45,13 @@ def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
         ClusterError: The effect of an activity is not known, or the cluster could not be read.
     """
     parts = []
+    surging = []  # rollouts that take no pod away before its successor is Ready
     cordoned: set[str] = set()
     for activity in activities:
         if (part := footprint(rest, activity)).max_pods > 0:
             parts.append(part)
+        elif activity.function == "rollout_deployment":
+            surging.append(part)
         if activity.function == "cordon_node":
             cordoned.update(node.name for node in selected_nodes(rest, activity.arguments))
     namespaces = {part.namespace for part in parts}
@@ -63,7 +67,7 @@ def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
         workers = [node for node in nodes if not node.control_plane] or nodes
         if combined.covers_nodes({node.name for node in workers} - cordoned):
             raise ClusterError("the file cordons every worker node, so no pod of the cluster could be replaced")
-    return [combined] if parts else []
+    return [combined, *surging] if parts else surging
 
 
 def footprint(rest: Rest, activity: Activity) -> Footprint:
@@ -72,6 +76,25 @@ def footprint(rest: Rest, activity: Activity) -> Footprint:
         return _footprint(rest, activity.function, activity.arguments)
     except (KeyError, TypeError, ValueError, OverflowError, re.error) as error:
         raise ClusterError(f"can't tell which pods {activity.name!r} affects: {error}") from error
+
+
+def require_safe_deletion(rest: Rest, activity: Activity) -> None:
+    """Raise `ClusterError` if an activity may force-delete a pod whose successor shares its volume or identity."""
+    if activity.function == "terminate_pods" and is_bounded(activity):
+        selected = footprint(rest, activity)
+        pods = list(filter(selected.includes, read_pods(rest, selected.namespace)))
+        if not activity.force_deletes_in:  # -1 stands for the pod's own
+            pods = [pod for pod in pods if pod.spec.grace_seconds == 0 and activity.arguments["grace_period"] == -1]
+    else:
+        namespaces = {name if is_namespace_name(name) else "" for name in activity.force_deletes_in}
+        pods = [pod for namespace in sorted(namespaces) for pod in read_pods(rest, namespace)]
+    for pod in pods:
+        if shared := overlap.shared_with_successor(pod):
+            raise ClusterError(
+                f"refused: {activity.name!r} may force-delete Pod {pod.namespace}/{pod.name}, whose successor would "
+                f"start while it still uses {', '.join(shared)}; delete pods with a grace period of at least "
+                f"{overlap.MIN_SAFE_GRACE_S} s instead"
+            )
 
 
 def selected_nodes(rest: Rest, arguments: Arguments) -> list[Node]:

@@ -11,6 +11,7 @@ from http import HTTPStatus
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.aim import MIRROR_POD_ANNOTATION
+from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.clusters.nodes.shells import pod as node_shell
@@ -112,7 +113,10 @@ def _evict(rest: Rest, pod: Pod) -> None:
         "apiVersion": "policy/v1",
         "kind": "Eviction",
         "metadata": {"name": pod.name, "namespace": pod.namespace},
-        "deleteOptions": {"preconditions": {"uid": pod.metadata.uid}},
+        "deleteOptions": {
+            "preconditions": {"uid": pod.metadata.uid},
+            "gracePeriodSeconds": overlap.grace_period_s(pod),
+        },
     }
     try:
         rest.post(resource_path("pods", pod.namespace, pod.name, "eviction"), body, timeout_s=EVICTION_TIMEOUT_S)

@@ -1,4 +1,4 @@
-"""F-03: all pods of the application on one healthy node are deleted at once, without a grace period."""
+"""F-03: all pods of the application on one healthy node are killed at once, as by `pod-kill`."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ def require_unexhausted_budgets(context: ExperimentContext, victim: Victim) -> l
 class NodePodsKill(Fault):
     """All pods of the application on one node are killed.
 
-    The pods on the worker that runs most of them are deleted at once, without a grace period. The other pods must keep
+    The pods on the worker that runs most of them are killed at once, as by `pod-kill`. The other pods must keep
     serving, and replacements must be Ready soon.
     """
 
     id = "F-03"
     title = "kill all pods of the application on one node"
-    targets = {"kill": "without a grace period, on the worker that runs most of them"}
+    targets = {"kill": "with no time to shut down, on the worker that runs most of them"}
     application_targets = tuple(targets)
     aims = (NamedNode,)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)

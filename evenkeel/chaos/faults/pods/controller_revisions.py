@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 from evenkeel.chaos.context.application import STATEFUL_SET, Application, exists, workload
 from evenkeel.chaos.faults.pods.rollback_progress import Replacement
+from evenkeel.chaos.safety import overlap
 from evenkeel.kube.objects.base import Model, Object, default_instance
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import LongRunningSpec
@@ -63,5 +64,5 @@ def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod],
             replacement.note(len(pods))
             for pod in pods:
                 if app.kind == STATEFUL_SET and not pod.ready and not pod.metadata.deletion_timestamp:
-                    rest.delete_by_uid(resource_path("pods", pod.namespace, pod.name), pod.metadata.uid)
+                    overlap.delete_pod(rest, pod)
     raise replacement.stalled(str(app))

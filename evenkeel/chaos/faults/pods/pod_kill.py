@@ -1,4 +1,4 @@
-"""F-01: one pod of the application is deleted, by default with a grace period of zero."""
+"""F-01: one pod of the application is deleted, by default with the shortest safe grace period."""
 
 from __future__ import annotations
 
@@ -44,13 +44,14 @@ class PodKill(Fault):
     """A pod of the application is killed.
 
     The other pods must keep serving, and a replacement must be Ready soon. The target `kill` deletes the pod without a
-    grace period, and the target `delete` deletes it as a rolling update would.
+    grace period, or with one second if its successor would share its volume or its StatefulSet identity. The target
+    `delete` deletes it as a rolling update would.
     """
 
     id = "F-01"
     title = "kill a pod"
     targets = {
-        KILL_TARGET: "without a grace period; it still gets SIGTERM, so test a crash with container-kill",
+        KILL_TARGET: "with no time to shut down; it still gets SIGTERM, so test a crash with container-kill",
         pod_deletion.GRACEFUL_DELETE_TARGET: "with its own grace period",
     }
     application_targets = tuple(targets)
@@ -61,7 +62,7 @@ class PodKill(Fault):
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         ready, *others = [app_pods.leaders_first(each) for each in targeted(context)]
-        manner = "without grace" if target == KILL_TARGET else "gracefully"
+        manner = "abruptly" if target == KILL_TARGET else "gracefully"
         share = "each workload" if others else f"{len(ready)} Ready"
         chosen = [pods[0] for pods in (ready, *others)]
         victim = Victim.from_pods(*chosen, reason=f"one of {share}, {manner}", target=target)

@@ -22,6 +22,7 @@ from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import PODS, Poller
 from evenkeel.chaos.result import Check, checked
+from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
@@ -102,7 +103,12 @@ class SurplusPod(Fault):
     checks = (During(check_others_untouched, pollers=(PODS,)), AfterRollback(check_apply_is_idempotent))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        controllers = [pod.controller for pod in context.app_pods() if pod.ready and pod.controller is not None]
+        pods = context.app_pods()
+        if overlap.after_any_deletion(pods, pods):
+            raise NoVictimError(
+                f"an extra pod of {context.app} would be a second writer of its volume; name another with --app"
+            )
+        controllers = [pod.controller for pod in pods if pod.ready and pod.controller is not None]
         if any(controller.kind == STATEFUL_SET for controller in controllers):
             raise NoVictimError(
                 f"{context.app} is a StatefulSet, which cannot adopt an extra pod; name a Deployment with --app"

@@ -1,4 +1,4 @@
-"""F-27: the leader's pod is deleted without a grace period. Its StatefulSet recreates it.
+"""F-27: the leader's pod is deleted with a grace period of one second. Its StatefulSet recreates it.
 
 The kubelet still allows up to two seconds, in which a fast preStop hook can hand over. F-46 leaves no time for that.
 """

@@ -15,7 +15,7 @@ from evenkeel.chaos.faults.victim import NoVictimError, Victim
 class MembersKill(Fault):
     """All members of a stateful system are killed.
 
-    They are deleted at once, without a grace period. The system must serve again without help, and no acknowledged
+    They are killed at once, as by `pod-kill`. The system must serve again without help, and no acknowledged
     write may be missing.
     """
 

@@ -15,7 +15,8 @@ from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.toolkit import shipped
-from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.rollback import Rollback
 
 
@@ -43,6 +44,8 @@ class TerminatePods(Fault):
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         ready = app_pods.ready_pods(context)
+        if overlaps := overlap.without_grace_period(ready[:1]):
+            raise NoVictimError(f"{overlaps[0]}; use pod-kill, which lets it stop first")
         return shipped.tagged(Victim.from_pods(ready[0], reason=f"one of {len(ready)} Ready"))
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
