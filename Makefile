@@ -173,7 +173,7 @@ test-lab: $(READY) prober
 
 # Never part of `make test`: it needs Docker or Podman, and breaks a cluster that may be yours.
 test-kind: $(READY) prober
-	$(PYTHON_HERE) -m pytest tests/kind -m kind $(ARGS)
+	$(PYTHON_HERE) -m pytest tests/kind tests/staging -m kind $(ARGS)
 
 # Part of `make nightly` too.
 test-pythons: $(READY) prober

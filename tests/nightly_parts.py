@@ -16,13 +16,16 @@ PARTS = (
     "dependencies",
     "prove",
     "incidents",
+    "staging",
     "stateful",
     "platform",
     "controls",
     "examples",
 )
 """CONTRIBUTING.md says what each one tests."""
-WITHOUT_CONTROL_PLANE_FAULTS = frozenset({"dependencies", "prove", "incidents", "stateful", "platform", "controls"})
+WITHOUT_CONTROL_PLANE_FAULTS = frozenset(
+    {"dependencies", "prove", "incidents", "staging", "stateful", "platform", "controls"}
+)
 MIN_CPUS_FOR_THREE_CONTROL_PLANES = 4
 
 
