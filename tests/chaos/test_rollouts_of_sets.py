@@ -57,7 +57,7 @@ def server() -> Iterator[ApiServer]:
         command = [
             str(running.kubectl_path.with_name("kube-controller-manager")),
             f"--kubeconfig={running.kubeconfig}",
-            "--controllers=statefulset,daemonset,deployment,replicaset,serviceaccount",
+            "--controllers=statefulset,daemonset,deployment,replicaset,serviceaccount,clusterrole-aggregation",
             "--leader-elect=false",
             "--secure-port=0",
         ]
@@ -122,6 +122,25 @@ def test_a_revision_is_rolled_out_and_leaves_no_trace(
         rollout.wait_for_recovery(within_s=60)
         assert updated_pods(server) == updated
     assert TAG_ANNOTATION not in server.kubectl("get", f"{kind},pods,controllerrevisions", "-o", "json")
+
+
+@pytest.mark.parametrize("kind", ["StatefulSet", "DaemonSet"])
+def test_the_role_edit_suffices_for_a_rollout(
+    server: ApiServer, deploy: Deploy, request: pytest.FixtureRequest, tmp_path: Path, kind: str
+) -> None:
+    user = kind.lower()
+    server.kubectl("create", "serviceaccount", user)
+    server.kubectl("create", "rolebinding", user, "--clusterrole=edit", f"--serviceaccount=default:{user}")
+    kubeconfig = server.write_kubeconfig(tmp_path / user, {"token": server.kubectl("create", "token", user).strip()})
+    settings = replace(deploy(kind), kubeconfig=str(kubeconfig), namespace="default")
+    try:
+        with Chaos(settings, request).fault("rolling-update") as rollout:
+            rollout.wait_for_recovery(within_s=60)
+            assert updated_pods(server) == 3
+        assert updated_pods(server) == 0
+    finally:
+        runner.clean_up(settings)
+        server.kubectl("delete", f"{kind},controllerrevisions", "--all")
 
 
 def test_an_empty_block_lets_its_rollout_replace_every_pod(

@@ -56,7 +56,11 @@ def remove(rest: Rest, path: str, earlier: Collection[str], is_patched: Callable
             if patched and workload["kind"] in CONTROLLER_REVISION_KINDS:
                 _await_replacement(rest, workload, patched)
             for each in patched:
-                rest.delete_by_uid(_path(workload, each["metadata"]["name"]), each["metadata"]["uid"])
+                name, uid = each["metadata"]["name"], each["metadata"]["uid"]
+                if workload["kind"] in CONTROLLER_REVISION_KINDS:
+                    controller_revisions.delete(rest, workload["metadata"]["namespace"], name, uid)
+                else:
+                    rest.delete_by_uid(_path(workload, name), uid)
             return
         replacement.note(sum(value_at(each, ("status", "replicas")) or 0 for each in patched))
     raise replacement.stalled(path)

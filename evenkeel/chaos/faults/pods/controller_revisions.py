@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Callable
+from http import HTTPStatus
 
 from evenkeel.chaos.context.application import STATEFUL_SET, Application, exists, workload
 from evenkeel.chaos.faults.pods.rollback_progress import Replacement
@@ -10,7 +12,9 @@ from evenkeel.chaos.safety import overlap
 from evenkeel.kube.objects.base import Model, Object, default_instance
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import LongRunningSpec
-from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.rest import Rest, RestError, resource_path
+
+logger = logging.getLogger("evenkeel.heal")
 
 TAG_ANNOTATION = "evenkeel.dev/revision"
 _COLLECTION = "apps/v1/controllerrevisions"
@@ -34,7 +38,22 @@ def remove(rest: Rest, app: Application, tag: str) -> None:
     """Delete a reverted test revision once it has no pods. Raises `RollbackError` or `RestError`."""
     replace_pods(rest, app, tag)
     for revision in tagged(rest, app.namespace, tag):
-        rest.delete_by_uid(resource_path(_COLLECTION, app.namespace, revision.name), revision.metadata.uid)
+        delete(rest, app.namespace, revision.name, revision.metadata.uid)
+
+
+def delete(rest: Rest, namespace: str, name: str, uid: str) -> None:
+    """Delete a ControllerRevision, or warn that it stays: the role `edit` may only read them. Raises `RestError`."""
+    try:
+        rest.delete_by_uid(resource_path(_COLLECTION, namespace, name), uid)
+    except RestError as error:
+        if error.status != HTTPStatus.FORBIDDEN:
+            raise
+        logger.warning(
+            "the test's ControllerRevision %s/%s stays, because you may not delete it. No pod uses it, but "
+            "`kubectl rollout undo` would return to it: pass --to-revision until the next release",
+            namespace,
+            name,
+        )
 
 
 def replace_pods(rest: Rest, app: Application, tag: str) -> None:
