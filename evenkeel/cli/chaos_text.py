@@ -57,6 +57,7 @@ def plan_text(plan: Plan) -> str:
         lines.append("  would hit the last Ready pod of:")
         lines += [f"    {service}" for service in plan.blast_radius]
     lines += [f"  risk to data: {overlap}" for overlap in plan.overlaps]
+    lines += [f"  {plan.warning}"] if plan.warning else []
     lines += [f"  refused: {refusal.removeprefix('refused: ')}" for refusal in plan.refusals]
     return printable("\n".join(lines))
 

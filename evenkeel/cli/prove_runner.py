@@ -16,6 +16,7 @@ from evenkeel.base.result import model
 from evenkeel.base.result.plan import Omission, PlanResult, Untested
 from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, exit_code_for
 from evenkeel.base.wording import relative_path
+from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError
 from evenkeel.chaos.prove import recording, reproducers
 from evenkeel.chaos.prove.model import PlannedFault
 from evenkeel.chaos.prove.plan_run import ENDING_ERRORS, PlanRun
@@ -37,6 +38,11 @@ def preview(plan_run: PlanRun) -> int:
     plan_run.make_plan(read_only=True)
     _show_plan(plan_run)
     reason = untested_reason(plan_run.plan.untested, named=bool(plan_run.scope.columns))
+    try:
+        if plan_run.plan.faults and (warning := plan_run.check_probe_pods()):
+            _echo(warning)
+    except KeptOutError as error:
+        reason = f"no fault would run, because {error}"
     if not reason and plan_run.plan.faults:
         return 0
     _echo(f"Exit code {EXIT_NOTHING_EVALUATED}: {reason or 'no fault would run'}.")

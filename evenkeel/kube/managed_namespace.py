@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.kube.admission import DRY_RUN
 from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.rest import Rest, RestError, quote_name
 
@@ -23,10 +24,11 @@ def created_by_run(namespace: Namespace | None) -> bool:
     return namespace is not None and namespace.labels.get(CREATED_BY_RUN_LABEL) == "true"
 
 
-def ensure_exists(rest: Rest, namespace: str, enforce: str, timeout_s: float = 60.0) -> None:
+def ensure_exists(rest: Rest, namespace: str, enforce: str, timeout_s: float = 60.0, *, dry_run: bool = False) -> None:
     """Create the namespace unless it exists, with `enforce` as its Pod Security level.
 
     If the namespace is terminating, wait up to `timeout_s` seconds for it to disappear and then recreate it.
+    A `dry_run` only asks whether it may be created.
 
     Raises:
         RestError: A request failed, or the wait timed out.
@@ -41,12 +43,12 @@ def ensure_exists(rest: Rest, namespace: str, enforce: str, timeout_s: float = 6
         existing = find(rest, namespace)
         if existing is None:
             try:
-                rest.post("/api/v1/namespaces", body)
+                rest.request("POST", "/api/v1/namespaces", DRY_RUN if dry_run else None, body)
             except RestError as error:
                 if error.status != 409:  # 409: it was created concurrently
                     raise
             return
-        if not existing.metadata.deletion_timestamp:
+        if dry_run or not existing.metadata.deletion_timestamp:
             return
     raise RestError(
         f"timed out after {timeout_s:.0f} s waiting for deletion of namespace {namespace}: "

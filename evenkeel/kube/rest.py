@@ -121,6 +121,15 @@ class Rest:
         object_list: ObjectList[T] = self.get(path, ObjectList[kind], query, timeout_s=timeout_s)  # type: ignore[valid-type]
         return object_list.items
 
+    def readable_items(self, path: str, kind: type[T]) -> list[T]:
+        """Return the objects of a LIST request, or none if it is forbidden or not served. Raises `RestError`."""
+        try:
+            return self.items(path, kind)
+        except RestError as error:
+            if error.status not in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND):
+                raise
+            return []
+
     def find(self, path: str, kind: type[T], *, timeout_s: float = TIMEOUT_S) -> T | None:
         """Return the object at `path`, or None if it does not exist.
 

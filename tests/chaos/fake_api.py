@@ -67,6 +67,7 @@ class FakeApi:
         self.app_outage_s = 0.0  # after a pod was killed
         self.app_fails: Callable[[], bool] = lambda: True  # whether a request fails during that time
         self.loses_writes = False  # acknowledges every second write without keeping it
+        self.admit: Callable[[str, str, Any], str] = lambda method, path, body: ""  # may mutate, or say why it rejects
         self.writes = 0
         self.disruptions_allowed = 1
         self.replaces_pods = True
@@ -145,6 +146,10 @@ class FakeApi:
         if path.endswith("selfsubjectaccessreviews"):
             attributes = body["spec"]["resourceAttributes"]
             return 201, {"status": {"allowed": f"{attributes['verb']} {attributes['resource']}" not in self.forbidden}}
+        if method != "GET" and (rejection := self.admit(method, path, body)):
+            return 403, {"message": rejection}
+        if method != "GET" and "dryRun" in query:
+            return 200, body or {}
         with self.lock:
             if method != "GET":
                 self.changed.append(f"{method} {path}")
@@ -162,6 +167,9 @@ class FakeApi:
             "services",
             "deployments",
             "statefulsets",
+            "limitranges",
+            "resourcequotas",
+            "networkpolicies",
         )
         match method:
             case "GET" if path == "/api/v1/namespaces/kube-system":
@@ -171,6 +179,8 @@ class FakeApi:
             case "GET" if path.endswith("/endpointslices"):
                 return 200, {"items": [endpoints(self.list_objects(PODS))]}
             case "GET" if path.endswith("/log") and self.kubelet is not None:
+                if "container" not in query:  # as for a pod with a sidecar
+                    return 400, {"message": "a container name must be specified"}
                 return self.kubelet.log(path.split("/")[-2], int(query["tailLines"][0]))
             case "GET" if path == WEB:
                 return 200, self._web()

@@ -167,6 +167,21 @@ class Power(Section, frozen=True):
             )
 
 
+class ProbePodSettings(Section, frozen=True):
+    """What the cluster's admission rules or its service mesh demand of the probe pods."""
+
+    labels: Mapping[str, str] = {}
+    """Further labels, such as {team: shop}. They must not make a Service select the pods."""
+    annotations: Mapping[str, str] = {}
+    """Further annotations."""
+    image: str = ""
+    """Any Linux image; none of its programs is run. Empty: one that the node already has."""
+    run_as_user: int = 0
+    """The user and group ID. 0: 65534, or the application's if that is rejected."""
+    service_account: str = ""
+    """The service account, which is the pods' identity in a mesh. Empty: the namespace's default."""
+
+
 class Nodes(Section, frozen=True):
     """How to run commands on nodes and control their power. Omitted settings are detected."""
 
@@ -561,6 +576,7 @@ class Profile(Section, frozen=True):
     """What each Service or workload needs: {shop/web: {shop/db: hard}}. It overrides annotations and inference."""
     measured_dependencies: tuple[MeasuredDependency, ...] = ()
     """The entries of evenkeel-dependencies.yaml, which `evenkeel.base.profile.measurements` reads."""
+    probe_pods: ProbePodSettings = ProbePodSettings()
     nodes: Nodes = Nodes()
     node_pools: Mapping[str, NodePool] = {}
     """How each node pool is upgraded, by its name. The nodes of no known provider form the pool `other`."""

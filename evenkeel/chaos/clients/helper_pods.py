@@ -13,9 +13,10 @@ import yaml
 from evenkeel.base.confidentiality import redact
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.observer import Poller
-from evenkeel.chaos.safety.preflight import allow
+from evenkeel.chaos.safety.preflight import allow, require_permissions
 from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube import admission
 from evenkeel.kube.cached import CachedList
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.networking import EndpointSlice
@@ -78,6 +79,13 @@ def create_pod(rest: Rest, pod: str, role: str, spec: Mapping[str, Any], node: s
             "spec": {**spec, "restartPolicy": "Never", **({"nodeName": node} if node else {})},
         },
     )
+
+
+def dry_run(rest: Rest, spec: Mapping[str, Any]) -> None:
+    """Raise `RestError` if the cluster would reject a helper pod with this spec."""
+    if not require_permissions(rest, allow("create", "pods", "", NAMESPACE)):  # otherwise a controller creates it
+        metadata = {"generateName": "helper-"}
+        admission.dry_run_pod(rest, NAMESPACE, {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
 
 
 def render_manifest(manifest: Path, **values: Any) -> list[dict[str, Any]]:

@@ -150,9 +150,11 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         """
         cluster = clusters.open_cluster(self.cluster, self.kubeconfig, self.context)
         cluster.confined_to = _select_namespace(self.namespace, self.cluster, self.kubeconfig, self.context)
-        # Only a named policy has `nodes`, so this needs no detection and works while the API is down.
+        # Only a named policy has these keys, so this needs no detection and works while the API is down.
         if self.policy and not on_kind.applies(self.cluster, self.environment):
-            cluster.configure_node_access(profiles.load(policy=Path(self._located(self.policy))).nodes)
+            named = profiles.load(policy=Path(self._located(self.policy)))
+            cluster.configure_node_access(named.nodes)
+            cluster.probe_pods = named.probe_pods
         return cluster
 
     def samples_directory(self) -> Path:

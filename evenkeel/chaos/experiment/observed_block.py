@@ -30,6 +30,7 @@ from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.clients.probes.client import MAX_LAG_S
 from evenkeel.chaos.clients.probes.probe_pods import ProbePods
+from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.experiment.conclusion.disruptions import (
     POD_SAMPLES_FILE,
     SAMPLES_FILE,
@@ -66,6 +67,7 @@ class ObservationPlan:
     detection_s: float  # how long the cluster takes to notice a failed node
     unprobed: Sequence[str]  # the services that get no request
     missed: Sequence[str]  # those of them that the user has chosen
+    applications: Sequence[Application] = ()  # the observed workloads, whose mesh the probe pods join
 
 
 class ObservedBlock:
@@ -96,7 +98,9 @@ class ObservedBlock:
             self._clients.callback(self._follower.stop)
             self._follower.start()
             if inside := [subject.target for subject in subjects if subject.inside]:
-                self._pods = ProbePods(cluster, inside, directory / POD_SAMPLES_FILE, self._nodes)
+                self._pods = ProbePods(
+                    cluster, inside, directory / POD_SAMPLES_FILE, self._nodes, self.plan.applications
+                )
                 self._clients.callback(self._pods.remove)
                 self._pods.start()
             if outside := [subject.target for subject in subjects if not subject.inside]:
@@ -105,7 +109,7 @@ class ObservedBlock:
             length_s = SUCCESS_THRESHOLD * max(subject.target.interval_s for subject in subjects)
             slowest_s = length_s + max(subject.target.timeout_s for subject in subjects)
             pods = list if self._pods is None else self._pods.clients
-            baseline = Baseline(cluster, self._clock, self._prober, pods, max_age_s=MAX_LAG_S + slowest_s)
+            baseline = Baseline(self._clock, self._prober, pods, max_age_s=MAX_LAG_S + slowest_s)
             baseline.wait(length_s, BASELINE_TIMEOUT_S + slowest_s)
             self._since, self._suspended_s = self._clock.now(), sample.suspended_s()
             yield

@@ -11,11 +11,12 @@ import msgspec
 
 from evenkeel.base.crash import raise_if_crash, reporting_crashes
 from evenkeel.chaos.checks.audits import Audits, for_cluster
+from evenkeel.chaos.clients.probes import startup
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.measuring import preflight
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.run import run as run_one
-from evenkeel.chaos.experiment.steps import consent, injection, preparation, selection
+from evenkeel.chaos.experiment.steps import admission, consent, injection, preparation, selection
 from evenkeel.chaos.faults import experiment
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.faults.experiment import Experiment, UnknownExperimentError
@@ -49,6 +50,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     refusals: list[str]
     blast_radius: list[str] = []  # the services whose last Ready pod would be hit
     overlaps: list[str] = []  # the pods that Kubernetes may run beside their successors, on one volume
+    warning: str = ""  # about NetworkPolicies that may keep its probe pods out
     not_applicable: str = ""  # why this cluster cannot have the fault at all
 
 
@@ -138,6 +140,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
     radius = consent.BlastRadius()
     action = ""
     undo = ""
+    warning = ""
     try:
         with reporting_crashes():
             preparation.check(experiment_run)
@@ -158,6 +161,9 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
                 raise  # an API error is a reason not to start
             except ClusterError as error:
                 undo = f"not known in a dry run, which does not enter the node: {error}"
+            if not refusals:  # otherwise a missing permission would look like an admission rule
+                refusals += map(str, admission.refusals(experiment_run, victim))
+                warning = startup.dry_run(experiment_run.context) if probes else ""
         except Exception as error:  # a dry run on a broken cluster says so and goes on
             raise_if_crash(error)
             refusals.append(str(error) or type(error).__name__)
@@ -167,6 +173,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
         planned_action=action,
         rollback_description=undo,
         refusals=refusals,
+        warning=warning,
         blast_radius=radius.describe(),
         overlaps=radius.overlaps,
         not_applicable=experiment_run.not_applicable,

@@ -24,6 +24,8 @@ class Requirements:
     """A function that says why the cluster has nothing of the kind that the fault hits, or returns an empty string."""
     setup: Callable[[ExperimentContext, Victim], None] | None = None
     """A function that creates the objects that the fault hits. The rollback is recorded first and removes them."""
+    dry_run: Callable[[ExperimentContext, Victim], None] | None = None
+    """A function that sends the fault's change as a server-side dry run, and raises `RestError` if that is rejected."""
     edges: bool = False
     """Whether the fault hits the edges that `--edge` names. Their callers are then probed too."""
 

@@ -11,7 +11,7 @@ from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import FAULT_KINDS, Row
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.probes import routes, user_probes
+from evenkeel.chaos.clients.probes import placements, routes, user_probes
 from evenkeel.chaos.context.application import Application, fixed_selector
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
@@ -63,10 +63,15 @@ def plan(settings: Settings, scope: Scope, *, probe_pods: bool) -> tuple[Observa
         sees_nodes=sees_nodes,
         detection_s=estimates.application.detection_s,
         unprobed=unprobed,
+        applications=_all_applications(estimates),
         # Without a scope, the probes choose the services. A workload without a Service gets no requests from anyone.
         missed=[name for name in unprobed if scope.name and services[name].row.probed_as],
     )
     return planned, estimates.snapshot
+
+
+def _all_applications(estimates: Estimates) -> list[Application]:
+    return [app for service in estimates.application.services.values() for app in _applications(service.row)]
 
 
 def _may_list_nodes(rest: Rest) -> bool:
@@ -123,7 +128,8 @@ def _find_subjects(
         from_pods = resolved.inside
         other_ports: tuple[int, ...] = ()
         if wanted and all_chosen and not from_pods and not service.row.down_reason:
-            from_pods = _health_checks(context, name, service.aliases)
+            of_all = replace(context, applications=_all_applications(estimates))
+            from_pods = placements.usable(of_all, _health_checks(context, name, service.aliases))
             other_ports = _tcp_ports(estimates.snapshot, name)[1:]
         for targets, is_inside in ((outside, False), (from_pods, True)):
             subjects += [

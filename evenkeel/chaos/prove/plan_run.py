@@ -142,6 +142,10 @@ class PlanRun:
                 self._traffic.require_done_work()
         self.plan = self._replanner.plan(self.application, self._pending())
 
+    def check_probe_pods(self) -> str:
+        """Return a warning about what may block the probe pods, if anything. Raises `KeptOutError` or `RestError`."""
+        return self._traffic.dry_run()
+
     def close(self) -> None:
         """Stop the clients, and remove their pods."""
         self._traffic.close()

@@ -15,7 +15,7 @@ from evenkeel.base import progress
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.probes import placements, routes, service_requests
+from evenkeel.chaos.clients.probes import placements, routes, service_requests, startup
 from evenkeel.chaos.clients.probes.service_requests import LIFETIME_S, Sender
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
@@ -75,6 +75,10 @@ class Traffic:
         progress.report("starting the clients")
         self.targets = service_requests.as_real_clients(service_requests.requests_for(self.context, self._profile))
         self.keep_sending()
+
+    def dry_run(self) -> str:
+        """Return a warning about what may block the probe pods, if anything. Raises `KeptOutError` or `RestError`."""
+        return startup.dry_run(replace(self.context, internal_routes=service_requests.allowed_routes(self._profile)))
 
     def close(self) -> None:
         """Stop all clients, and remove their pods."""

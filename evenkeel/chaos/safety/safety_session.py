@@ -129,6 +129,12 @@ def _warn_of_leftovers(cluster: Cluster) -> None:
 _sessions: dict[tuple[str, ...], SafetySession] = {}
 
 
+def holds_lease(cluster: Cluster) -> bool:
+    """Return whether this process has begun a run on the cluster, at whose end its namespaces are removed."""
+    session = _sessions.get(cluster_key(cluster))
+    return session is not None and bool(session.lease.taken)
+
+
 def for_cluster(cluster: Cluster) -> SafetySession:
     """Return the cluster's session with a running watchdog, creating it if necessary.
 

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from evenkeel.base.cpus import usable_cpus
+from evenkeel.base.profile.fields import ProbePodSettings
 from evenkeel.kube.access import ClusterError as ClusterError
 from evenkeel.kube.clusters.pressure import CpuUsage
 
@@ -122,6 +123,7 @@ class Cluster(ABC):
     tls_curve: str = ""  # the elliptic curve for TLS handshakes of API probes; empty for the default
     api_probe_interval_s: float = 0.05  # between reads of the API
     confined_to: str = ""  # the only namespace that this run reads and changes; empty: the whole cluster
+    probe_pods: ProbePodSettings = ProbePodSettings()  # what this cluster demands of them, from the policy
     dry_run: bool = False  # if set, operations that must change something in order to read are refused
 
     @property
@@ -206,6 +208,9 @@ class Cluster(ABC):
             **({"as": self.impersonated_user} if self.impersonated_user else {}),
             **({"namespace": self.confined_to} if self.confined_to else {}),
         }
+
+    def check_node_access(self, *, read_only: bool) -> None:  # noqa: B027 optional hook
+        """Raise `ClusterError` if access to the nodes would be denied. Unless `read_only`, it may be prepared."""
 
     def connect_nodes(self, nodes: Sequence[str]) -> None:  # noqa: B027 optional hook
         """Connect to these nodes in advance, so that later operations on them start without delay."""

@@ -156,17 +156,12 @@ def test_fault_is_not_injected_when_the_service_is_unreachable_in_the_cluster(
 
 
 def test_fault_is_not_injected_when_admission_denies_the_client_pod(
-    api: FakeApi, settings: Settings, kubelet: FakeKubelet, monkeypatch: pytest.MonkeyPatch
+    api: FakeApi, settings: Settings, kubelet: FakeKubelet
 ) -> None:
-    create = api._create
-
-    def refuse(path: str, body: dict[str, object]) -> tuple[int, object]:
-        return (403, {"message": "policy only-our-registry: no"}) if path == OWN_PODS else create(path, body)
-
-    monkeypatch.setattr(api, "_create", refuse)
+    api.admit = lambda method, path, body: "policy only-our-registry: no" if path == OWN_PODS else ""
     result = runner.run("pod-kill", settings)
     assert result.verdict == "unknown"
-    assert "policy only-our-registry: no. To go on, exempt the namespace evenkeel" in result.reason
+    assert "policy only-our-registry: no" in result.reason
     assert KILLED not in api.changed
 
 

@@ -15,33 +15,35 @@ import threading
 import time
 from base64 import b64encode
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from http import HTTPStatus
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
 from evenkeel.base import progress
-from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import LogError
 from evenkeel.chaos.clients.prober.sample import Recording, by_target
-from evenkeel.chaos.clients.probes import routes
+from evenkeel.chaos.clients.probes import mesh, network_policy, pod_manifest, routes
 from evenkeel.chaos.clients.probes.placements import Placement
+from evenkeel.chaos.clients.probes.pod_manifest import CONTAINER
 from evenkeel.chaos.safety import run_namespace
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.preflight import allow
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
+from evenkeel.kube import admission
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.base import Object
-from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.pod import Pod, Terminated
 from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError, resource_path
 
 RUN_ID_LABEL = "evenkeel.dev/client-of"  # its value is the run's id; it selects the probe pods for reading and deletion
-LABELS = {"app.kubernetes.io/managed-by": "evenkeel"}  # of every probe pod; a NetworkPolicy can select them
 PERMISSIONS = (
     *allow("create list deletecollection", "pods", "", NAMESPACE),
     *allow("get", "pods/log", "", NAMESPACE),
@@ -50,13 +52,10 @@ PERMISSIONS = (
 SECRET_PERMISSIONS = allow("create deletecollection", "secrets", "", NAMESPACE)
 """Only for the policy's probes, whose requests reach the pod in a Secret."""
 
-SERVICE_ACCOUNT_TIMEOUT_S = 10.0  # a namespace just made has no service account yet
-PROBE_POD_ADVICE = (
-    "exempt the namespace {} from that policy, or disable in-cluster probes with `inside: []` in the policy"
-)
-CPU_LIMIT = "200m"  # ten times its request, so that it is not throttled
 POLL_S = 0.3
 START_TIMEOUT_S = 30.0
+SIDECAR_TIMEOUT_S = 30.0  # in addition, for a pod with injected containers
+BLOCKED_AFTER_S = 5.0  # without a response, where a NetworkPolicy forbids the request
 MAX_LAG_S = 3.0  # a log that is older does not show the current state
 FINAL_LOG_READ_TIMEOUT_S = 20.0  # for a client's node to respond again after the recovery
 LOG_OVERLAP_LINES = 50  # lines that each poll reads again
@@ -73,9 +72,13 @@ class Client:
         self.targets = targets
         self.log_problem = ""  # why the log is incomplete; empty if it is complete
         self.clock_error_s = math.inf
+        self.start_timeout_s = START_TIMEOUT_S
+        self.may_have_wrong_architecture = False
+        self._has_sidecars = False
+        self._ready_at = -math.inf  # earlier probes may have failed because the pod's own proxy was starting
         self._rest = rest
         self._run = run
-        self._placement = placement
+        self.placement = placement
         self._key = secrets.token_hex(8)  # identifies this prober's output in the log
         self.pod = f"client-{self._key[:10]}"
         self._lines: dict[int, inside.LogLine] = {}
@@ -85,6 +88,37 @@ class Client:
         self._poll_s, self._timeout_s = POLL_S, POLL_TIMEOUT_S
         self._thread = threading.Thread(target=self._poll_log, name=f"client-{self.node}", daemon=True)
 
+    def admitted_pod(self, lasts_s: float) -> dict[str, Any]:
+        """Return a manifest that the cluster admits. This creates nothing. Raises `KeptOutError` or `RestError`."""
+        source = {"secret": {"secretName": self.pod}} if self._is_confidential else {"configMap": {"name": self.pod}}
+        pod = pod_manifest.render(
+            self.placement,
+            self.pod,
+            {RUN_ID_LABEL: self._run},
+            requests_volume={"name": "requests", **source},
+            longest_s=round(lasts_s) + 60,
+            command=["/evenkeel/prober", *inside.arguments(self._key, lasts_s, self._local_targets())],
+        )
+        manifest, admitted = pod_manifest.admit(self._rest, self.placement, pod)
+        blind = next(filter(mesh.always_succeeds, self.targets), None)
+        if blind is not None and (self.placement.in_mesh or mesh.is_member(admitted)):
+            raise pod_manifest.KeptOutError(
+                f"a TCP connect to {blind.service} would always succeed through the probe pod's mesh proxy; "
+                "give that Service a request with `expect_text` under `probes` in the policy"
+            )
+        return manifest
+
+    @property
+    def _is_confidential(self) -> bool:
+        return any(target.from_profile for target in self.targets)
+
+    def _local_targets(self) -> list[Target]:
+        address = f"[{self.placement.address}]" if ":" in self.placement.address else self.placement.address
+        return [
+            msgspec.structs.replace(target, url=target.url.replace(routes.NODE_PLACEHOLDER, address))
+            for target in self.targets
+        ]
+
     def create_pod(self, lasts_s: float, *, evictable: bool = False) -> None:
         """Create the pod, which probes for up to `lasts_s` seconds, and its ConfigMap and Secret.
 
@@ -92,85 +126,88 @@ class Client:
 
         Raises:
             ArtifactError: The prober can't be built.
-            RestError: A request failed. If a policy rejected the pod, the message includes a remedy.
+            KeptOutError: The cluster does not admit the pod.
+            RestError: A request failed.
         """
-        placement = self._placement
-        address = f"[{placement.address}]" if ":" in placement.address else placement.address
-        targets = [
-            msgspec.structs.replace(target, url=target.url.replace(routes.NODE_PLACEHOLDER, address))
-            for target in self.targets
-        ]
-        files = {"prober": b64encode(inside.binary(placement.architecture, progress.report).read_bytes()).decode()}
-        requests = {"requests": b64encode(b"".join(map(inside.request_entry, targets))).decode()}
-        confidential = any(target.from_profile for target in targets)
-        source = {"secret": {"secretName": self.pod}} if confidential else {"configMap": {"name": self.pod}}
-        program, pod = helper_pods.render_manifest(
-            Path(__file__).with_suffix(".yaml"),
-            name=self.pod,
-            labels={RUN_ID_LABEL: self._run, **LABELS},
-            files=files if confidential else files | requests,
-            requests_volume={"name": "requests", **source},
-            node=self.node,
-            longest_s=round(lasts_s) + 60,
-            image=placement.image,
-            command=["/evenkeel/prober", *inside.arguments(self._key, lasts_s, targets)],
-        )
-        if placement.pull_secrets:
-            pod["spec"]["imagePullSecrets"] = [{"name": name} for name in placement.pull_secrets]
-        created = self._rest.post(resource_path("configmaps", placement.namespace), program)
+        pod = self.admitted_pod(lasts_s)
+        binary = inside.binary(self.placement.architecture, progress.report)
+        files = {"prober": b64encode(binary.read_bytes()).decode()}
+        requests = {"requests": b64encode(b"".join(map(inside.request_entry, self._local_targets()))).decode()}
+        common = {"apiVersion": "v1", "metadata": pod["metadata"]}
+        public = files if self._is_confidential else files | requests
+        config_map = self._create({**common, "kind": "ConfigMap", "binaryData": public})
+        if self._is_confidential:
+            self._create({**common, "kind": "Secret", "data": requests})
         if evictable:
-            _make_evictable(pod, msgspec.json.decode(created, type=Object))
-        if confidential:
-            secret = {"apiVersion": "v1", "kind": "Secret", "metadata": program["metadata"], "data": requests}
-            self._rest.post(resource_path("secrets", placement.namespace), secret)
-        for _ in attempts(SERVICE_ACCOUNT_TIMEOUT_S, every_s=0.2):
-            try:
-                self._rest.post(resource_path("pods", placement.namespace), pod)
-                return
-            except RestError as error:
-                last_error = error
-                if "must specify limits.cpu" in str(error):  # a ResourceQuota demands it
-                    pod["spec"]["containers"][0]["resources"]["limits"]["cpu"] = CPU_LIMIT
-                elif "serviceaccount" not in str(error):
-                    break
-        if last_error.status in (400, 403, 422):
-            remedy = PROBE_POD_ADVICE.format(placement.namespace)
-            raise RestError(f"the cluster rejects the in-cluster probe pod: {last_error}. To go on, {remedy}")
-        raise last_error
+            _make_evictable(pod, msgspec.json.decode(config_map, type=Object))
+        self._has_sidecars = len(msgspec.json.decode(self._create(pod), type=Pod).spec.all_containers) > 1
+        self.start_timeout_s += SIDECAR_TIMEOUT_S if self._has_sidecars else 0
+
+    def _create(self, manifest: dict[str, Any]) -> bytes:
+        path = resource_path(f"{manifest['kind'].lower()}s", self.placement.namespace)
+        return self._rest.post(path, manifest, timeout_s=admission.TIMEOUT_S)
 
     def read_pod(self) -> Pod | None:
         """Return the current state of the pod, or None if it is gone. Raises `RestError` if the request fails."""
         pods = self._rest.items(
-            resource_path("pods", self._placement.namespace), Pod, {"labelSelector": f"{RUN_ID_LABEL}={self._run}"}
+            resource_path("pods", self.placement.namespace), Pod, {"labelSelector": f"{RUN_ID_LABEL}={self._run}"}
         )
         return next((pod for pod in pods if pod.name == self.pod), None)
 
     def wait_until_running(self) -> str:
-        """Wait for the pod. Return an empty string if it runs, and otherwise its state. Raises `RestError`."""
-        state = ""
-        for _ in attempts(START_TIMEOUT_S, POLL_S):
+        """Wait for the sidecars and the prober's log. Return an empty string, or the pod's state. Raises `RestError`."""
+        for _ in attempts(self.start_timeout_s, POLL_S):
             pod = self.read_pod()
-            if pod is not None and pod.status.phase == "Running" and self.fits_node():
-                return ""
-            state = helper_pods.pod_state(pod)
-            if pod is None or pod.finished:
+            if pod is None:
                 break
-        return state
+            if pod.status.phase != "Pending":
+                self._try_reading_log()
+            if (end := _prober_end(pod)) or pod.finished:
+                # A program for another architecture fails before it writes a line.
+                self.may_have_wrong_architecture = end is not None and end.reason == "Error" and not self._lines
+                break
+            if self._lines and (pod.ready or not self._has_sidecars):
+                self._ready_at = time.monotonic() - POLL_S if self._has_sidecars else -math.inf
+                return ""
+        return self.describe(pod)
 
-    def fits_node(self) -> bool:
-        """Return whether the program is known to run there. One for another architecture is briefly Running too."""
-        if not self._placement.architecture_guessed:
-            return True
-        with suppress(RestError, LogError):
-            self.read_log()
-        return bool(self._lines)
+    def describe(self, pod: Pod | None) -> str:
+        """Return the state of a pod that does not work, with the reasons that its containers and its log give."""
+        details = [self.log_problem]
+        if pod is not None:
+            for status in (*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ())):
+                if (waiting := status.state.waiting) and waiting.message:
+                    details.append(f"{status.name}: {redact.message(waiting.message)}")
+            if self._has_sidecars and not pod.ready and not _prober_end(pod):
+                injected = [container.name for _, container in pod.spec.all_containers if container.name != CONTAINER]
+                details.append(f"not Ready, with the injected containers {', '.join(injected)}")
+        return f"{helper_pods.pod_state(pod)} ({'; '.join(filter(None, details)) or 'its log is empty'})"
+
+    def obstacles(self) -> list[network_policy.Obstacle]:
+        """Return the NetworkPolicies that forbid its requests, which the cluster may not enforce. Raises `RestError`."""
+        return network_policy.obstacles(self._rest, self.placement, self.targets)
+
+    def blocked_servers(self, obstacles: Sequence[network_policy.Obstacle]) -> set[str]:
+        """Wait for a response from each server behind an obstacle, and return those that send none."""
+
+        def silent() -> set[str]:
+            samples = self.recording().samples
+            # The pod's own proxy responds with 502 to 504 if it can't connect.
+            limit = HTTPStatus.BAD_GATEWAY if self.placement.in_mesh else math.inf
+            return {obstacle.server for obstacle in obstacles} & {
+                network_policy.server_of(target)
+                for target in self.targets
+                if not any(sample.ok or 0 < sample.status < limit for sample in samples[target.name])
+            }
+
+        wait_until(lambda: not silent(), BLOCKED_AFTER_S)
+        return silent()
 
     def delete(self) -> None:
         """Delete the pod without a grace period, and its ConfigMap and Secret. Raises `RestError`."""
         query = {"fieldSelector": f"metadata.name={self.pod}"}  # the permissions are for collections
-        confidential = any(target.from_profile for target in self.targets)
-        for kind in ("pods", "configmaps", *(["secrets"] if confidential else [])):
-            self._rest.delete(resource_path(kind, self._placement.namespace), query, {"gracePeriodSeconds": 0})
+        for kind in ("pods", "configmaps", *(["secrets"] if self._is_confidential else [])):
+            self._rest.delete(resource_path(kind, self.placement.namespace), query, {"gracePeriodSeconds": 0})
 
     def start(self, poll_s: float = POLL_S, timeout_s: float = POLL_TIMEOUT_S) -> None:
         """Start reading the pod's log in the background, every `poll_s` seconds."""
@@ -185,10 +222,13 @@ class Client:
 
     def _poll_log(self) -> None:
         while not self._stop.wait(self._poll_s):
-            try:
-                self.read_log()
-            except (ClusterError, LogError) as error:  # expected while the fault affects the API
-                self.log_problem = str(error)
+            self._try_reading_log()
+
+    def _try_reading_log(self) -> None:
+        try:
+            self.read_log()
+        except (ClusterError, LogError) as error:  # expected while the fault affects the API
+            self.log_problem = str(error)
 
     def read_log(self, lines: int = 0) -> None:
         """Read the last `lines` lines of the log, or by default those written since the previous read.
@@ -199,9 +239,12 @@ class Client:
         """
         requested = time.monotonic()
         missed = math.ceil((requested - self.last_line_at) / inside.INTERVAL_S) if self._lines else 0
-        path = resource_path("pods", self._placement.namespace, self.pod, "log")
+        path = resource_path("pods", self.placement.namespace, self.pod, "log")
         text = self._rest.request(
-            "GET", path, {"tailLines": lines or missed + LOG_OVERLAP_LINES}, timeout_s=self._timeout_s
+            "GET",
+            path,
+            {"container": CONTAINER, "tailLines": lines or missed + LOG_OVERLAP_LINES},
+            timeout_s=self._timeout_s,
         )
         responded = time.monotonic()
         parsed = inside.parse_log(text.decode(errors="replace"), self._key, self.targets)
@@ -225,7 +268,9 @@ class Client:
             offset = self._clock_offset
             samples = [sample for line in self._lines.values() for sample in line.samples]
         converted = [
-            msgspec.structs.replace(s, scheduled=offset + s.scheduled, start=offset + s.start) for s in samples
+            msgspec.structs.replace(s, scheduled=offset + s.scheduled, start=offset + s.start)
+            for s in samples
+            if offset + s.scheduled >= self._ready_at
         ]
         return Recording(targets=self.targets, samples=by_target(converted, self.targets))
 
@@ -248,7 +293,7 @@ class Client:
                 pod = self.read_pod()
                 if pod is None:
                     ended = "its pod was deleted"
-                elif pod.finished:
+                elif pod.finished or _prober_end(pod):
                     ended = f"its pod ended: {helper_pods.pod_state(pod)}"
                 self.read_log(WHOLE_LOG_TAIL_LINES)
             except (RestError, LogError) as error:
@@ -261,6 +306,12 @@ class Client:
             self.log_problem = f"{missing} lines of its log are gone, as when a node begins a new file"
 
 
+def _prober_end(pod: Pod) -> Terminated | None:
+    """Return how the prober has ended, if it has. A sidecar keeps the pod Running afterwards."""
+    statuses = pod.status.container_statuses or ()
+    return next((status.state.terminated for status in statuses if status.name == CONTAINER), None)
+
+
 def _make_evictable(pod: dict[str, Any], config_map: Object) -> None:
     """Change a pod's manifest so that no drain refuses it or waits for it, not even that of an unreachable node.
 
@@ -269,38 +320,38 @@ def _make_evictable(pod: dict[str, Any], config_map: Object) -> None:
     """
     owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": config_map.name, "uid": config_map.metadata.uid}
     pod["metadata"]["ownerReferences"] = [owner | {"controller": True}]
-    pod["metadata"]["annotations"] = {"cluster-autoscaler.kubernetes.io/safe-to-evict": "true"}
+    pod["metadata"]["annotations"] |= {"cluster-autoscaler.kubernetes.io/safe-to-evict": "true"}
     pod["spec"]["terminationGracePeriodSeconds"] = 0
 
 
-def record_removal(journal: Journal, cluster: Cluster, run: str, targets: Sequence[Target]) -> None:
+def record_removal(journal: Journal, cluster: Cluster, run: str, targets: Sequence[Target], namespace: str) -> None:
     """Record the removal of all that a run's clients create for `targets`. Raises `JournalError`."""
-    for removal in removals(cluster, run, targets):
+    for removal in removals(cluster, run, targets, namespace):
         journal.record("", removal)
 
 
-def removals(cluster: Cluster, run: str, targets: Sequence[Target]) -> Iterator[Rollback]:
+def removals(cluster: Cluster, run: str, targets: Sequence[Target], namespace: str) -> Iterator[Rollback]:
     """Yield the rollbacks that remove all that a run's clients create for `targets`."""
-    yield rollback(remove, "remove the pods that probe from inside", cluster, {"run": run})
+    yield rollback(remove, "remove the pods that probe from inside", cluster, {"run": run, "namespace": namespace})
     if any(target.from_profile for target in targets):
-        yield rollback(remove_requests, "remove the probes' Secrets", cluster, {"run": run})
+        yield rollback(remove_requests, "remove the probes' Secrets", cluster, {"run": run, "namespace": namespace})
 
 
 @rollback_action("delete-probe-pods")
-def remove(cluster: Cluster, run: str) -> None:
+def remove(cluster: Cluster, run: str, namespace: str = "") -> None:
     """Delete a run's probe pods without a grace period, and their ConfigMaps. Missing objects are ignored."""
     rest = Rest.for_cluster(cluster)
     query = {"labelSelector": f"{RUN_ID_LABEL}={run}"}
-    namespace = run_namespace.namespace(cluster)
+    namespace = namespace or run_namespace.namespace(cluster)
     rest.delete(resource_path("pods", namespace), query, {"gracePeriodSeconds": 0}, timeout_s=30.0)
     rest.delete(resource_path("configmaps", namespace), query, timeout_s=30.0)
 
 
 @rollback_action("delete-probe-secrets")
-def remove_requests(cluster: Cluster, run: str) -> None:
+def remove_requests(cluster: Cluster, run: str, namespace: str = "") -> None:
     """Delete the Secrets with the requests of a run's clients, if there are any."""
     Rest.for_cluster(cluster).delete(
-        resource_path("secrets", run_namespace.namespace(cluster)),
+        resource_path("secrets", namespace or run_namespace.namespace(cluster)),
         {"labelSelector": f"{RUN_ID_LABEL}={run}"},
         timeout_s=30.0,
     )

@@ -1,31 +1,164 @@
-"""Names the NetworkPolicy rules that the probe pods need.
+"""Finds the NetworkPolicies that keep the probe pods out, and writes those that admit them. It applies none.
 
 Source: Kubernetes documentation, "Network Policies".
 """
 
 from __future__ import annotations
 
-import yaml
+import json
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import cache
+from typing import Any, NamedTuple
+from urllib.parse import urlsplit
 
-from evenkeel.chaos.clients.probes.client import LABELS
-from evenkeel.chaos.safety import run_namespace
-from evenkeel.kube.clusters.cluster import Cluster
+import msgspec
 
-NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name"
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.probes import health
+from evenkeel.chaos.clients.probes.placements import LABELS, Placement
+from evenkeel.kube.objects.cluster import Namespace
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.pod import Pod, PodTemplate
+from evenkeel.kube.objects.policy import NetworkPolicy, NetworkPolicyPeer
+from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.kube.selectors import matches_map, matches_or_absent
+from evenkeel.model.reachability.peers import NAMESPACE_NAME_LABEL, Match, Peer, match_port
+from evenkeel.model.reachability.policies import Direction, rules_of
+
+API_VERSION = "networking.k8s.io/v1"
+NAME = "evenkeel-probes"
 
 
-def ingress_rule(cluster: Cluster) -> str:
-    """Return an entry of a NetworkPolicy's `ingress` that admits the probe pods and nothing else, as a line of YAML."""
-    peer = {
-        "namespaceSelector": {"matchLabels": {NAMESPACE_NAME_LABEL: run_namespace.namespace(cluster)}},
-        "podSelector": {"matchLabels": dict(LABELS)},
-    }
-    return yaml.safe_dump({"from": [peer]}, default_flow_style=True, width=float("inf")).strip()
+class Endpoint(NamedTuple):
+    """The pods at one end of a connection. A server is named like its Service, and has a port."""
+
+    name: str
+    namespace: str
+    labels: Mapping[str, str]
+    port: int = 0
+    protocol: str = "TCP"
 
 
-def advice(cluster: Cluster) -> str:
-    """Return the sentences that say what to do when a target never responds to the probe pods."""
-    sentences = [f"If a NetworkPolicy blocks the probe pods, add this ingress rule to it: {ingress_rule(cluster)}"]
-    if cluster.confined_to:  # a default deny of that namespace also selects the probe pods
-        sentences.append("Also allow egress from those pods to the Services and to DNS")
-    return ". ".join([*sentences, "Or leave out what they can't reach, with `inside` in the policy"])
+DNS = Endpoint("the cluster's DNS", "kube-system", {"k8s-app": "kube-dns"}, 53, "UDP")
+ISTIOD = Endpoint("the mesh's control plane", "istio-system", {"app": "istiod", "istio": "pilot"}, 15012)
+
+
+class Obstacle(NamedTuple):
+    """A policy that isolates one end of the connections to a server, while no policy allows them."""
+
+    server: str
+    direction: Direction
+    policy: NetworkPolicy
+
+
+def server_of(target: Target) -> str:
+    """Return the name that an `Obstacle` has for the target's server."""
+    return DNS.name if target.protocol == "dns" else target.service
+
+
+def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> list[Obstacle]:
+    """Return what keeps a probe pod from its targets, if the cluster enforces it. Raises `RestError`."""
+
+    @cache
+    def policies(namespace: str) -> list[NetworkPolicy]:
+        return rest.readable_items(resource_path(f"{API_VERSION}/networkpolicies", namespace), NetworkPolicy)
+
+    @cache
+    def namespace_labels(namespace: str) -> Mapping[str, str]:
+        with suppress(RestError):
+            return rest.get(f"/api/v1/namespaces/{namespace}", Namespace).labels
+        return {NAMESPACE_NAME_LABEL: namespace}
+
+    def covers(peer: NetworkPolicyPeer, own: Endpoint, other: Endpoint) -> bool:
+        if peer.ip_block is not None:
+            return peer.ip_block.cidr.endswith("/0") and not peer.ip_block.except_
+        if peer.namespace_selector is None and own.namespace != other.namespace:
+            return False
+        in_namespace = matches_or_absent(peer.namespace_selector, namespace_labels(other.namespace))
+        return in_namespace and matches_or_absent(peer.pod_selector, other.labels)
+
+    def blocking(direction: Direction, server: Endpoint) -> list[Obstacle]:
+        own, other = (server, probe) if direction == "Ingress" else (probe, server)
+        isolating = [
+            policy
+            for policy in policies(own.namespace)
+            if direction in policy.spec.directions and matches_or_absent(policy.spec.pod_selector, own.labels)
+        ]
+        for rule in (rule for policy in isolating for rule in rules_of(policy, direction)):
+            ports = [match_port(port, Peer(), server.port, server.protocol) > Match.NO for port in rule.ports or ()]
+            peers = [covers(peer, own, other) for peer in rule.from_ or rule.to or ()]
+            if any(ports or [True]) and any(peers or [True]):
+                return []
+        return [Obstacle(server.name, direction, policy) for policy in isolating[:1]]
+
+    probe = Endpoint("", placement.namespace, placement.labels)
+    found = [*blocking("Egress", DNS), *(blocking("Egress", ISTIOD) if placement.in_mesh else ())]
+    for service, port in dict.fromkeys((target.service, urlsplit(target.url).port) for target in targets):
+        if service and (policies(service.partition("/")[0]) or policies(probe.namespace)):
+            for server in _servers(rest, service, port or 0):
+                found += [*blocking("Egress", server), *blocking("Ingress", server)]
+    return found
+
+
+def _servers(rest: Rest, reference: str, number: int) -> Iterator[Endpoint]:
+    namespace, _, name = reference.partition("/")
+    pods = rest.readable_items(resource_path("pods", namespace), Pod)
+    for service in rest.readable_items(resource_path("services", namespace), Service):
+        target = next((port.target for port in service.spec.ports or () if number in (port.port, port.node_port)), 0)
+        for pod in pods if service.name == name else ():
+            if matches_map(service.spec.selector, pod.labels) and not pod.spec.host_network:
+                pod_port = health.port_number(target or number, PodTemplate(spec=pod.spec))
+                yield Endpoint(reference, namespace, pod.labels, pod_port)
+
+
+def ingress_rule(namespace: str) -> dict[str, Any]:
+    """Return an entry of a NetworkPolicy's `ingress` that admits only the probe pods of this namespace."""
+    namespaces = {"matchLabels": {NAMESPACE_NAME_LABEL: namespace}}
+    return {"from": [{"namespaceSelector": namespaces, "podSelector": {"matchLabels": LABELS}}]}
+
+
+def remedy(found: Iterable[Obstacle], namespace: str) -> list[dict[str, Any]]:
+    """Return the NetworkPolicies that admit the probe pods of `namespace`.
+
+    They select only pods that are isolated already, because any other pod would lose the rest of its clients.
+    """
+    manifests = {}
+    for _, direction, policy in found:
+        if direction == "Ingress":
+            name = f"{NAME}-{policy.name}"
+            selector = msgspec.to_builtins(policy.spec.pod_selector) or {}
+            spec = {"podSelector": {key: value for key, value in selector.items() if value}}
+            rules = [ingress_rule(namespace)]
+        else:
+            name = NAME
+            spec = {"podSelector": {"matchLabels": LABELS}}
+            rules = [{"to": [{"namespaceSelector": {}}]}, {"ports": [{"port": DNS.port, "protocol": DNS.protocol}]}]
+        manifests[policy.namespace, name] = {
+            "apiVersion": API_VERSION,
+            "kind": "NetworkPolicy",
+            "metadata": {"name": name, "namespace": policy.namespace},
+            "spec": {**spec, "policyTypes": [direction], direction.lower(): rules},
+        }
+    return list(manifests.values())
+
+
+def advice(found: Sequence[Obstacle], namespace: str) -> str:
+    """Return the sentences that name the obstacles and their remedy. That is JSON, which survives line wrapping."""
+    policies = join_truncated(sorted({f"{obstacle.policy.namespace}/{obstacle.policy.name}" for obstacle in found}))
+    servers = join_truncated(sorted({obstacle.server for obstacle in found}))
+    manifest = json.dumps({"apiVersion": "v1", "kind": "List", "items": remedy(found, namespace)})
+    return (
+        f"NetworkPolicy {policies} keeps the probe pods from {servers}. "
+        f"To admit them, give this to `kubectl apply -f -`: {manifest}"
+    )
+
+
+def general_advice(namespace: str) -> str:
+    """Return what to do when a target never responds, and no NetworkPolicy that can be read explains it."""
+    return (
+        "If a NetworkPolicy or a network plugin's own policy blocks the probe pods, allow their egress and add this "
+        f"ingress rule: {json.dumps(ingress_rule(namespace))}. With strict mTLS, the account must be allowed to "
+        "create pods in the application's namespace. `inside` in the policy can leave out a route, such as node-port"
+    )

@@ -1,18 +1,27 @@
-"""Chooses the nodes on which probe pods run."""
+"""Chooses the nodes and the namespace in which probe pods run."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
+from evenkeel.base.profile.fields import ProbePodSettings
 from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.probes import mesh
+from evenkeel.chaos.context import application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.safety.preflight import allow, require_permissions
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.clusters.nodes.images import NodeWithImages
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, resource_path
-from evenkeel.kube.unstructured import mappings, text
+from evenkeel.kube.unstructured import mapping, mappings, text
 
+LABELS = {"app.kubernetes.io/managed-by": "evenkeel"}  # of every probe pod; a NetworkPolicy can select them
 MAX_NODES_OF_UNKNOWN_ARCHITECTURE = 4  # each wrong guess costs a pod start
 
 
@@ -26,37 +35,107 @@ class Placement(msgspec.Struct, frozen=True):
     namespace: str = NAMESPACE
     pull_secrets: tuple[str, ...] = ()
     architecture_guessed: bool = False  # whether the architecture is a guess
+    settings: ProbePodSettings = ProbePodSettings()
+    in_mesh: bool = False
+    identity: Mapping[str, int] = {}  # the application's user and groups, which admission has accepted
+    tolerations: Sequence[Mapping[str, Any]] = ()  # the application's
+
+    @property
+    def labels(self) -> dict[str, str]:
+        """The labels that the pod has in every run."""
+        return {**self.settings.labels, **LABELS}
 
 
 def candidates(context: ExperimentContext, avoided: Collection[str], near: str = "") -> list[Placement]:
-    """Return the nodes and images with which a probe pod may run, best first.
+    """Return the nodes and images with which a probe pod may run, best first. All have the same namespace.
 
-    A run in one namespace can't read nodes. It takes the nodes and images of the application's pods, and tries each
-    architecture in turn.
+    That is the application's if the run is confined to it, or if the application is in a service mesh. A confined run
+    can't read nodes. It takes the nodes and images of the application's pods, and tries each architecture in turn.
 
     Raises:
         RestError: Nodes or pods can't be listed.
     """
-    namespace = context.cluster.confined_to
-    if not namespace:
-        return find(context.rest, avoided, near)
-    ready = {pod.name for pod in context.app_pods() if pod.ready and pod.spec.node_name not in avoided}
-    pods = context.rest.items(resource_path("pods", namespace), dict)  # the typed Pod has no imagePullSecrets
-    by_node = {text(pod, "spec.nodeName"): pod for pod in pods if text(pod, "metadata.name") in ready}
-    nodes = sorted(by_node, key=lambda node: (node != near, node))[:MAX_NODES_OF_UNKNOWN_ARCHITECTURE]
-    return [
-        Placement(
-            name=node,
-            address=text(by_node[node], "status.hostIP"),
-            architecture=architecture,
-            image=by_node[node]["spec"]["containers"][0]["image"],
-            namespace=namespace,
-            pull_secrets=tuple(text(secret, "name") for secret in mappings(by_node[node], "spec.imagePullSecrets")),
-            architecture_guessed=True,
+    member = mesh_member(context)
+    if context.cluster.confined_to:
+        found = _on_application_nodes(context, avoided, near)
+    elif member is not None:
+        found = [_beside(placement, member) for placement in find(context.rest, avoided, near)]
+    else:
+        found = find(context.rest, avoided, near)
+    settings = context.cluster.probe_pods
+    if member is not None:
+        labels = mesh.opt_ins(mapping(member, "metadata.labels"), mesh.OPT_IN_LABELS)
+        annotations = mesh.opt_ins(mapping(member, "metadata.annotations"), mesh.OPT_IN_ANNOTATIONS)
+        settings = replace(
+            settings, labels={**labels, **settings.labels}, annotations={**annotations, **settings.annotations}
         )
-        for architecture in inside.architectures()
-        for node in nodes
-    ]
+    return [replace(placement, settings=settings, in_mesh=member is not None) for placement in found]
+
+
+def best(placements: Sequence[Placement], count: int) -> list[Placement]:
+    """Return the first placement on each of the first `count` nodes."""
+    nodes = list(dict.fromkeys(placement.name for placement in placements))[:count]
+    return [next(placement for placement in placements if placement.name == node) for node in nodes]
+
+
+def mesh_member(context: ExperimentContext) -> dict[str, Any] | None:
+    """Return a pod whose service mesh the probe pods join, or None. Raises `RestError`."""
+    rest = context.rest
+    for namespace in dict.fromkeys(app.namespace for app in context.applications):
+        pods = rest.items(resource_path("pods", namespace), dict)
+        members = {text(pod, "metadata.name"): pod for pod in pods if mesh.is_member(msgspec.convert(pod, Pod))}
+        if not members:
+            continue
+        if require_permissions(rest, allow("create deletecollection", "pods", "", namespace)):
+            continue
+        apps = (app for app in context.applications if app.namespace == namespace)
+        for pod in (pod for app in apps for pod in context.about(app).app_pods()):
+            if pod.name in members:
+                return members[pod.name]
+    return None
+
+
+def usable(context: ExperimentContext, defaults: Sequence[Target]) -> list[Target]:
+    """Return those of the default requests that show anything from where the probe pods run. Raises `RestError`."""
+    through_proxy = [target for target in defaults if mesh.can_carry(target)]
+    return through_proxy if len(through_proxy) < len(defaults) and mesh_member(context) else list(defaults)
+
+
+def _on_application_nodes(context: ExperimentContext, avoided: Collection[str], near: str) -> list[Placement]:
+    listed = context.rest.items(resource_path("pods", context.cluster.confined_to), dict)  # with all their fields
+    manifests = {text(pod, "metadata.name"): pod for pod in listed}
+    by_node: dict[str, Placement] = {}
+    for app in context.applications:
+        spec = application.workload(context.rest, app).spec
+        own = [container.name for container in spec.template.spec.containers or ()]
+        for pod in context.about(app).app_pods(spec.selector):
+            if pod.ready and pod.spec.node_name not in avoided and pod.name in manifests:
+                image = text(_main_container(manifests[pod.name], own), "image")
+                placement = Placement(pod.spec.node_name, pod.status.host_ip, "", image, architecture_guessed=True)
+                by_node[placement.name] = _beside(placement, manifests[pod.name], own)
+        if by_node:
+            break
+    nodes = sorted(by_node, key=lambda node: (node != near, node))[:MAX_NODES_OF_UNKNOWN_ARCHITECTURE]
+    return [replace(by_node[node], architecture=guess) for guess in inside.architectures() for node in nodes]
+
+
+def _main_container(pod: dict[str, Any], own: Collection[str]) -> dict[str, Any]:
+    """Return the first container that was not injected. `own` has the names of those in the pod's template."""
+    containers = mappings(pod, "spec.containers")
+    return min(containers, key=lambda container: (container["name"] in mesh.PROXY_NAMES, container["name"] not in own))
+
+
+def _beside(placement: Placement, pod: dict[str, Any], own: Collection[str] = ()) -> Placement:
+    security = mapping(pod, "spec.securityContext") | mapping(_main_container(pod, own), "securityContext")
+    ids = {key: security.get(key) for key in ("runAsUser", "runAsGroup", "fsGroup")}
+    identity = {key: value for key, value in ids.items() if value and value not in mesh.PROXY_USERS}
+    return replace(
+        placement,
+        namespace=text(pod, "metadata.namespace"),
+        pull_secrets=tuple(text(secret, "name") for secret in mappings(pod, "spec.imagePullSecrets")),
+        identity=identity,
+        tolerations=mappings(pod, "spec.tolerations"),
+    )
 
 
 def find(rest: Rest, avoided: Collection[str], near: str = "") -> list[Placement]:

@@ -16,14 +16,16 @@ from math import inf
 from pathlib import Path
 
 from evenkeel.base.timing.waiting import wait_until
-from evenkeel.chaos.clients.helper_pods import pod_state
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Writer
-from evenkeel.chaos.clients.probes import client, placements
-from evenkeel.chaos.clients.probes.client import FINAL_LOG_READ_TIMEOUT_S, MAX_LAG_S, START_TIMEOUT_S, Client
+from evenkeel.chaos.clients.probes import client, placements, startup
+from evenkeel.chaos.clients.probes.client import FINAL_LOG_READ_TIMEOUT_S, MAX_LAG_S, Client
 from evenkeel.chaos.clients.probes.merging import MARGIN_S, PERIOD_S, Merger, Witness
+from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
+from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.cluster_history import NodeState
 from evenkeel.chaos.safety import preflight, run_namespace, safety_session
 from evenkeel.chaos.safety.guard import GuardError
@@ -72,13 +74,20 @@ class ProbePods:
     """The probe pods of one observation. Their merged samples go to the file `path`."""
 
     def __init__(
-        self, cluster: Cluster, targets: Sequence[Target], path: Path, nodes: Callable[[], Mapping[str, NodeState]]
+        self,
+        cluster: Cluster,
+        targets: Sequence[Target],
+        path: Path,
+        nodes: Callable[[], Mapping[str, NodeState]],
+        applications: Sequence[Application] = (),
     ) -> None:
         """Prepare without changing anything. `nodes` returns the current state of the nodes by their names."""
         self.path = path
         self.ended_early = ""  # why the pods were no longer looked after
         self._cluster = cluster
         self._rest = Rest.for_cluster(cluster)
+        self._context = ExperimentContext(cluster, self._rest, applications)
+        self._namespaces: set[str] = set()  # those whose clean-up is in the journal
         self._targets = targets
         self._nodes = nodes
         self._run = f"observation-{secrets.token_hex(3)}"
@@ -107,7 +116,6 @@ class ProbePods:
         try:
             session = safety_session.for_cluster(self._cluster)
             session.acquire_lease(self._rest)  # or another run would delete the namespace when it ends
-            client.record_removal(session.journal, self._cluster, self._run, self._targets)
             session.guard.check()
             self._replenish(self._nodes(), time.monotonic())
         except (GuardError, JournalError, StateError, LeaseBusyError, ArtifactError) as error:
@@ -117,11 +125,12 @@ class ProbePods:
             architectures = " or ".join(inside.architectures())
             raise ProbeError(f"--probe-pods needs a Linux node with {architectures} that is Ready and not cordoned")
         self._thread.start()
-        wait_until(lambda: not any(pod.is_starting for pod in first), START_TIMEOUT_S - MAX_LAG_S)
+        wait_until(lambda: not any(pod.is_starting for pod in first), first[0].client.start_timeout_s - MAX_LAG_S)
         if all(pod.is_starting for pod in first):
             probe = first[0].client
-            state = f"on {probe.node} it is {pod_state(probe.read_pod())} ({probe.log_problem or 'its log is empty'})"
-            raise ProbeError(f"no probe pod reported in time: {state}; see the events of the namespace evenkeel")
+            state = f"on {probe.node} it is {probe.describe(probe.read_pod())}"
+            advice = startup.network_advice(self._context, probe.placement) or "See the events of its namespace"
+            raise ProbeError(f"no probe pod reported in time: {state}. {advice}")
 
     def clients(self) -> list[Client]:
         """Return the client of each pod that runs."""
@@ -200,7 +209,7 @@ class ProbePods:
                 pod.witness.lagged(read, now)
             if node is None or not node.ready:
                 pod.witness.doubt(max(read, pod.created), now)
-            overdue = pod.is_starting and now - pod.created > START_TIMEOUT_S
+            overdue = pod.is_starting and now - pod.created > pod.client.start_timeout_s
             if (behind or overdue) and node is not None and node.in_service:
                 self._failed = {other: at for other, at in self._failed.items() if other in nodes} | {name: now}
             if overdue or now - pod.behind_since > GIVE_UP_S:
@@ -234,14 +243,23 @@ class ProbePods:
         if missing <= 0 or not free or now < self._searched + RETRY_S:
             return
         self._searched = now
-        candidates = [each for each in placements.find(self._rest, ()) if each.name in free]
+        candidates = [each for each in placements.candidates(self._context, ()) if each.name in free]
         candidates.sort(key=lambda each: self._failed.get(each.name, -inf))
         # Nodes with similar names tend to be drained together.
         for placement in candidates[:: max(1, len(candidates) // missing)][:missing]:
+            if placement.namespace not in self._namespaces:
+                journal = safety_session.for_cluster(self._cluster).journal
+                client.record_removal(journal, self._cluster, self._run, self._targets, placement.namespace)
+                self._namespaces.add(placement.namespace)
             pod = _Pod(Client(self._rest, self._run, placement, self._targets, self.path))
             self._pods = [*self._pods, pod]
             try:
                 pod.client.create_pod(LIFETIME_S, evictable=True)
+            except KeptOutError:
+                self._pods = self._pods[:-1]
+                if not self._pods:
+                    raise
+                return  # a quota may have room for fewer
             except ClusterError:
                 pod.retire()  # some of its objects may exist
                 raise

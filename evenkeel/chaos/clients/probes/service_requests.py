@@ -10,6 +10,7 @@ import secrets
 import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
+from functools import partial
 from http import HTTPStatus
 from math import inf
 from pathlib import Path
@@ -27,16 +28,15 @@ from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample, conclusive
-from evenkeel.chaos.clients.probes import client, health, placements, routes, user_probes
+from evenkeel.chaos.clients.probes import client, health, placements, routes, startup, user_probes
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.safety import run_namespace, safety_session
+from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.state import state_directory
-from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.kube.rest import resource_path
@@ -144,7 +144,7 @@ def _leads_to(target: Target, app: Application) -> bool:
 
 def _health_checks(context: ExperimentContext, app: Application) -> list[Target]:
     wanted = [route for route in context.internal_routes if route != routes.DNS]
-    targets = sorted(routes.default_targets(context.rest, [app], wanted), key=is_by_name)
+    targets = sorted(placements.usable(context, routes.default_targets(context.rest, [app], wanted)), key=is_by_name)
     return [replace(each, interval_s=HEALTH_INTERVAL_S, timeout_s=DEFAULT_TIMEOUT_S) for each in targets]
 
 
@@ -286,35 +286,29 @@ def sending(context: ExperimentContext, targets: Sequence[Target], avoided: Coll
     patient = [replace(target, timeout_s=HANG_S) for target in targets]
     from_pods = [target for target in patient if not target.outside]
     run = f"requests-{secrets.token_hex(3)}"
+    candidates = placements.candidates(context, avoided) if from_pods else []
     with ExitStack() as stack:
-        if from_pods:
+        if candidates:
             session = safety_session.for_cluster(context.cluster)
             session.acquire_lease(context.rest)
-            stack.enter_context(session.holding(client.removals(context.cluster, run, from_pods)))
+            removals = client.removals(context.cluster, run, from_pods, candidates[0].namespace)
+            stack.enter_context(session.holding(removals))
             session.guard.check()
         parts = [from_pods[at : at + inside.MAX_TARGETS] for at in range(0, len(from_pods), inside.MAX_TARGETS)]
-        pods = [stack.enter_context(_pod(context, run, part, avoided)) for part in parts]
+        pods = [stack.enter_context(_pod(context, run, part, candidates)) for part in parts]
         from_here = [target for target in patient if target.outside]
         yield Sender(targets, pods, stack.enter_context(_prober(context, run, from_here)) if from_here else None)
 
 
 @contextmanager
-def _pod(context: ExperimentContext, run: str, targets: Sequence[Target], avoided: Collection[str]) -> Iterator[Client]:
-    problems = []
-    for placement in placements.candidates(context, avoided):
-        pod = Client(context.rest, run, placement, targets, Path())
-        pod.create_pod(LIFETIME_S)
-        if not (problem := pod.wait_until_running()):
-            break
-        problems.append(f"on {pod.node} it is {problem}")
-        pod.delete()
-    else:
-        advice = client.PROBE_POD_ADVICE.format(run_namespace.namespace(context.cluster))
-        raise ClusterError(f"no probe pod starts: {'; '.join(problems) or 'no node can run one'}. To go on, {advice}")
+def _pod(
+    context: ExperimentContext, run: str, targets: Sequence[Target], candidates: Sequence[placements.Placement]
+) -> Iterator[Client]:
+    make_client = partial(Client, context.rest, run, targets=targets, file=Path())
+    [pod] = startup.start_pods(context, make_client, candidates, 1, LIFETIME_S)
     pod.start(POLL_S, READ_TIMEOUT_S)
     try:
-        if not wait_until(lambda: pod.last_line_at > -inf, client.START_TIMEOUT_S):
-            raise ClusterError(f"the log of the probe pod on {pod.node} can't be read: {pod.log_problem or 'empty'}")
+        startup.check_network(context, pod)
         yield pod
     finally:
         pod.stop()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 
 from evenkeel.base.timing.waiting import attempts
@@ -15,7 +16,7 @@ from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.history.fault_times import Clock
-from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.rest import RestError
 
 TIMEOUT_S = 40.0  # the longest wait for a baseline
 POLL_S = 0.2
@@ -30,7 +31,6 @@ class NotMeasuredError(Exception):
 class Baseline:
     """The probes that must succeed: those of `prober`, and those of the probe pods that `clients` returns."""
 
-    cluster: Cluster
     clock: Clock
     prober: Prober | None
     clients: Callable[[], Sequence[Client]]
@@ -72,13 +72,12 @@ class Baseline:
 
     def _explanation(self) -> str:
         details = [] if self.prober is None else _failing(self.prober.recording())
-        unreachable = False
+        advice = ""
         for client in self.clients():
             recording = client.recording()
             if failures := ", ".join(_failing(recording)) or client.log_problem:
                 details.append(f"from inside, on {client.node}: {failures}")
-            unreachable = unreachable or any(map(_never_responded, recording.samples.values()))
-        advice = f". {network_policy.advice(self.cluster)}" if unreachable else ""
+            advice = advice or _network_advice(client)
         return f"({'; '.join(details) or 'no probe was sent'}){advice}"
 
 
@@ -98,7 +97,16 @@ def _of(run: ExperimentRun, measurement: Measurement) -> Baseline:
     probes = (*measurement.profile_probes.inside, *measurement.profile_probes.outside)
     # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
     max_age_s = max([MAX_SAMPLE_AGE_S, *(probe.timeout_s for probe in probes)])
-    return Baseline(run.context.cluster, run.clock, measurement.active_prober, lambda: measurement.clients, max_age_s)
+    return Baseline(run.clock, measurement.active_prober, lambda: measurement.clients, max_age_s)
+
+
+def _network_advice(client: Client) -> str:
+    namespace = client.placement.namespace
+    with suppress(RestError):
+        if client.blocked_servers(obstacles := client.obstacles()):
+            return f". {network_policy.advice(obstacles, namespace)}"
+    is_unreachable = any(map(_never_responded, client.recording().samples.values()))
+    return f". {network_policy.general_advice(namespace)}" if is_unreachable else ""
 
 
 def _never_responded(samples: Sequence[Sample]) -> bool:

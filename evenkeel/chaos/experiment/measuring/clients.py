@@ -8,14 +8,13 @@ from evenkeel.base import progress
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
 from evenkeel.chaos.clients.prober.sample import Recording, write_recording
-from evenkeel.chaos.clients.probes import client, long_timeouts, placements, routes
+from evenkeel.chaos.clients.probes import client, long_timeouts, placements, routes, startup
 from evenkeel.chaos.clients.probes.client import MAX_LAG_S, Client
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.safety import run_namespace
 from evenkeel.kube.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.rest import RestError
 
@@ -63,14 +62,8 @@ def build_prober(run: ExperimentRun) -> None:
     if not run.context.internal_routes:
         return
     candidates = placements.candidates(run.context, *_nodes(run))
-    for placement in _next_placements(candidates, PROBE_POD_COUNT):
+    for placement in placements.best(candidates, PROBE_POD_COUNT):
         inside.binary(placement.architecture, progress.report)
-
-
-def _next_placements(candidates: list[placements.Placement], count: int) -> list[placements.Placement]:
-    """Return the best placement on each of the `count` best nodes."""
-    nodes = list(dict.fromkeys(placement.name for placement in candidates))[:count]
-    return [next(placement for placement in candidates if placement.name == node) for node in nodes]
 
 
 def _targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
@@ -78,9 +71,8 @@ def _targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
     context = run.context
     targets = {target.name: target for target in measurement.profile_probes.inside}
     covered = {target.application for target in targets.values()}
-    for target in routes.default_targets(
-        context.rest, context.applications, context.internal_routes, _expected_text(run)
-    ):
+    defaults = routes.default_targets(context.rest, context.applications, context.internal_routes, _expected_text(run))
+    for target in placements.usable(context, defaults):
         if target.application not in covered:
             targets.setdefault(target.name, target)  # two applications may share a Service
     return long_timeouts.with_copies(context, list(targets.values()))
@@ -116,30 +108,15 @@ def start(run: ExperimentRun, measurement: Measurement, lasts_s: float) -> None:
             raise RestError(NO_NODE_MESSAGE)
     if not candidates or not targets:
         return
-    client.record_removal(run.active_session.journal, context.cluster, run.id, targets)
-    failed: list[str] = []
-    while candidates and len(measurement.clients) < PROBE_POD_COUNT:
-        tried = _next_placements(candidates, PROBE_POD_COUNT - len(measurement.clients))
-        created = [
-            Client(rest, run.id, placement, targets, run.samples_path.with_name(f"{run.id}-{placement.name}.samples"))
-            for placement in tried
-        ]
-        for probe_client in created:
-            probe_client.create_pod(lasts_s)
-        for probe_client in created:
-            if problem := probe_client.wait_until_running():
-                failed.append(f"on {probe_client.node}: {problem}")
-            else:
-                probe_client.start()
-                measurement.clients.append(probe_client)
-        occupied = {probe_client.node for probe_client in measurement.clients}
-        candidates = [
-            placement for placement in candidates if placement not in tried and placement.name not in occupied
-        ]
-    if not measurement.clients:
-        reasons = "; ".join(failed)
-        remedy = client.PROBE_POD_ADVICE.format(run_namespace.namespace(context.cluster))
-        raise RestError(f"no in-cluster probe pod could be started: {reasons}. To go on, {remedy}")
+    client.record_removal(run.active_session.journal, context.cluster, run.id, targets, candidates[0].namespace)
+
+    def make_client(placement: placements.Placement) -> Client:
+        file = run.samples_path.with_name(f"{run.id}-{placement.name}.samples")
+        return Client(rest, run.id, placement, targets, file)
+
+    for probe_client in startup.start_pods(context, make_client, candidates, PROBE_POD_COUNT, lasts_s):
+        probe_client.start()
+        measurement.clients.append(probe_client)
 
 
 def affected_nodes(fault: Fault, victim: Victim) -> frozenset[str]:

@@ -271,7 +271,7 @@ def start_watchdog(run: ExperimentRun) -> None:
             run.session.guard.begin()
             run.session.acquire_lease(run.context.rest)
         if run.fault.requirements.capabilities:
-            cluster.connect_nodes([])  # fails before the injection if a policy rejects privileged pods
+            cluster.check_node_access(read_only=False)
     except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:
         raise NotStartedError(str(error)) from error
     if not run.is_nested:

@@ -172,13 +172,15 @@ class NodeOperations(Cluster):
         logger.warning("node %s was deleted and can't be reached: nothing is rolled back on it from here", node)
         return True
 
+    def check_node_access(self, *, read_only: bool) -> None:
+        if shell := self._access().shell:
+            shell.check_access(self._nodes[0], read_only=read_only)
+
     def connect_nodes(self, nodes: Sequence[str]) -> None:
         shell = self._access().shell
         self._recorded.update({node.name: node for node in self._nodes if node.name in nodes})
         if shell is None:  # the nodes have only a power switch
             return
-        if not nodes:
-            shell.check_access(self._nodes[0])
         self._run_concurrently(
             [self._machine(node) for node in nodes], lambda machine: machine.shell.open(machine.node)
         )

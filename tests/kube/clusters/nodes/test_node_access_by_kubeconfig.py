@@ -52,7 +52,7 @@ def test_rejected_node_pod_error_names_the_webhook(cluster: Cluster) -> None:
     with pytest.raises(
         ClusterError, match=r"refuses a privileged pod in namespace evenkeel-nodes.*no-privileged-pods.*"
     ):
-        cluster.connect_nodes([])
+        cluster.check_node_access(read_only=False)
 
 
 def test_a_dry_run_starts_no_pod(api: NoPrivilegedPodsApi, cluster: Cluster) -> None:
@@ -64,7 +64,7 @@ def test_a_dry_run_starts_no_pod(api: NoPrivilegedPodsApi, cluster: Cluster) -> 
 
 def test_disconnect_deletes_the_namespace_that_was_created(api: NoPrivilegedPodsApi, cluster: Cluster) -> None:
     with pytest.raises(ClusterError):
-        cluster.connect_nodes([])
+        cluster.check_node_access(read_only=False)
     assert "/api/v1/namespaces/evenkeel-nodes" in api.objects
     cluster.disconnect_nodes()
     assert "/api/v1/namespaces/evenkeel-nodes" not in api.objects

@@ -15,7 +15,7 @@ from typing import Any
 import yaml
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.kube import managed_namespace, pod_stream
+from evenkeel.kube import admission, managed_namespace, pod_stream
 from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, Node
 from evenkeel.kube.clusters.nodes.images import NodeWithImages
 from evenkeel.kube.clusters.nodes.shells.shell import Shell, wrap_for_stdin
@@ -75,15 +75,15 @@ class PodShell(Shell):
                     ) from error
                 self._open.add(node.name)
 
-    def check_access(self, node: Node) -> None:
+    def check_access(self, node: Node, *, read_only: bool = False) -> None:
         """Check with a server-side dry run that the pod would be admitted.
 
         Raises:
             ClusterError: The namespace cannot be created, or the pod is rejected.
         """
-        self._create_namespace()
+        self._create_namespace(dry_run=read_only)
         try:
-            self._rest.request("POST", PODS, {"dryRun": "All"}, self._manifest(node))
+            admission.dry_run_pod(self._rest, NAMESPACE, self._manifest(node))
         except RestError as error:
             if error.status != 409:
                 raise ClusterError(_explain_rejection(error)) from error
@@ -101,9 +101,9 @@ class PodShell(Shell):
                 self._delete(pod.name)
         self._open.clear()
 
-    def _create_namespace(self) -> None:
+    def _create_namespace(self, *, dry_run: bool = False) -> None:
         try:
-            managed_namespace.ensure_exists(self._rest, NAMESPACE, "privileged", START_TIMEOUT_S)
+            managed_namespace.ensure_exists(self._rest, NAMESPACE, "privileged", START_TIMEOUT_S, dry_run=dry_run)
         except RestError as error:
             raise ClusterError(
                 f"the namespace {NAMESPACE} for node access pods can't be created: {error}. Apply what `evenkeel "
@@ -177,7 +177,7 @@ def _pod_name(node: Node) -> str:
 
 
 def _explain_rejection(error: RestError) -> str:
-    if error.status not in (400, 403, 422):
+    if not admission.is_rejection(error):
         return str(error)
     return (
         f"the cluster refuses a privileged pod in namespace {NAMESPACE}: {error}. Exempt that namespace from the "

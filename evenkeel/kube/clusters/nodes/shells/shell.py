@@ -31,8 +31,8 @@ class Shell(ABC):
             ClusterError: The connection failed.
         """
 
-    def check_access(self, node: Node) -> None:  # noqa: B027 optional hook
-        """Check that access to the node would be granted, without connecting.
+    def check_access(self, node: Node, *, read_only: bool = False) -> None:  # noqa: B027 optional hook
+        """Check that access to the node would be granted, without connecting. With `read_only`, create nothing.
 
         Raises:
             ClusterError: Access would be denied. The message says how to grant it.

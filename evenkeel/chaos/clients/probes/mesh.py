@@ -1,0 +1,39 @@
+"""Recognizes the pods of a service mesh. Probe pods join it, because strict mTLS admits no other client.
+
+Source: the pages on sidecar injection in the documentation of Istio, Linkerd and Kuma.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.probes.routes import NODE_PLACEHOLDER
+from evenkeel.kube.objects.pod import Pod
+
+PROXY_NAMES = ("istio-proxy", "linkerd-proxy", "kuma-sidecar")
+PROXY_USERS = (1337, 2102, 5678)  # their traffic bypasses the proxy
+OPT_IN_LABELS = ("sidecar.istio.io/inject", "istio.io/rev", "istio.io/dataplane-mode", "kuma.io/sidecar-injection")
+OPT_IN_ANNOTATIONS = ("sidecar.istio.io/inject", "linkerd.io/inject")
+
+
+def is_member(pod: Pod) -> bool:
+    """Return whether a proxy takes over the pod's connections. A gateway, which is only a proxy, is no member."""
+    containers = pod.spec.running_containers
+    has_sidecar = len(containers) > 1 and any(container.name in PROXY_NAMES for container in containers)
+    return has_sidecar or pod.annotations.get("ambient.istio.io/redirection") == "enabled"
+
+
+def opt_ins(entries: Mapping[str, str], keys: tuple[str, ...]) -> dict[str, str]:
+    """Return those of a pod's labels or annotations with which it asks for a proxy, and none that decline one."""
+    return {key: value for key, value in entries.items() if key in keys and value not in ("false", "disabled", "none")}
+
+
+def always_succeeds(target: Target) -> bool:
+    """Return whether the request only connects, which the client's own proxy accepts even if the service is down."""
+    return target.protocol == "tcp" and not (target.body or target.expect)
+
+
+def can_carry(target: Target) -> bool:
+    """Return whether a request from within a mesh measures its service. One to a node port would go without mTLS."""
+    return not always_succeeds(target) and NODE_PLACEHOLDER not in target.url

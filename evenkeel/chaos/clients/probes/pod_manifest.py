@@ -1,0 +1,160 @@
+"""Builds a probe pod that its namespace admits, and that leaves the application the quota that it needs."""
+
+from __future__ import annotations
+
+import copy
+import math
+from collections.abc import Mapping, Sequence
+from fractions import Fraction
+from pathlib import Path
+from typing import Any
+
+from evenkeel.chaos.clients import helper_pods
+from evenkeel.chaos.clients.probes.placements import Placement
+from evenkeel.kube import admission
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.policy import LimitRange, ResourceQuota
+from evenkeel.kube.quantities import quantity
+from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.kube.selectors import matches_map
+from evenkeel.kube.unstructured import mappings, quantities, texts
+from evenkeel.model.scheduling.pods import PodInfo
+from evenkeel.model.simulation.quotas import Quota
+
+Manifest = dict[str, Any]
+
+CONTAINER = "main"
+DEFAULT_IDENTITY = {"runAsUser": 65534}
+RESOURCES = {"cpu": (20, 200, "m"), "memory": (16, 32, "Mi")}  # the request, the limit and their unit
+SETTINGS_ADVICE = (
+    "set what it needs (labels, annotations, image, run_as_user, service_account) under `probe_pods` in a policy "
+    "that you name with --policy"
+)
+
+
+class KeptOutError(RestError):
+    """An admission rule, a quota or a NetworkPolicy keeps the probe pods out. The message says what to do."""
+
+
+def render(placement: Placement, name: str, labels: Mapping[str, str], **values: Any) -> Manifest:
+    """Return the pod without its user and resources, which `admit` chooses. `values` fill in pod_manifest.yaml."""
+    settings = placement.settings
+    [pod] = helper_pods.render_manifest(
+        Path(__file__).with_suffix(".yaml"),
+        name=name,
+        labels={**placement.labels, **labels},
+        annotations=dict(settings.annotations),
+        node=placement.name,
+        image=settings.image or placement.image,
+        **values,
+    )
+    if placement.pull_secrets:
+        pod["spec"]["imagePullSecrets"] = [{"name": secret} for secret in placement.pull_secrets]
+    if settings.service_account:
+        pod["spec"]["serviceAccountName"] = settings.service_account
+    return pod
+
+
+def admit(rest: Rest, placement: Placement, pod: Manifest) -> tuple[Manifest, Pod]:
+    """Return the first variant of the pod that passes a server-side dry run, and what admission makes of it.
+
+    Raises:
+        KeptOutError: None does, or the pod would disturb the application.
+        RestError: A request failed.
+    """
+    namespace = placement.namespace
+    limit_ranges = rest.readable_items(resource_path("limitranges", namespace), LimitRange)
+    bounds = [item for limit_range in limit_ranges for item in limit_range.spec.limits or ()]
+    chosen = {"runAsUser": user, "runAsGroup": user} if (user := placement.settings.run_as_user) else {}
+    preferred = _variant(pod, chosen or DEFAULT_IDENTITY, bounds)
+    if not bounds:  # throttling would look like an outage, so there is a CPU limit only where one is demanded
+        del preferred["spec"]["containers"][0]["resources"]["limits"]["cpu"]
+    like_application = _variant(pod, {**DEFAULT_IDENTITY, **placement.identity, **chosen}, bounds)
+    without_user = _variant(pod, chosen, bounds)  # OpenShift assigns one
+    intolerant = like_application | {"spec": like_application["spec"] | {"tolerations": placement.tolerations}}
+    for variant in (preferred, like_application, without_user, intolerant):
+        try:
+            admitted = admission.dry_run_pod(rest, namespace, variant)
+        except RestError as error:
+            if not admission.is_rejection(error):
+                raise
+            rejection = f"the cluster rejects the in-cluster probe pod: {error}"
+            if admission.EXCEEDED_QUOTA in rejection:
+                advice = "raise the quota by twice what is requested, and by one more pod of the application"
+                raise KeptOutError(f"{rejection}. To go on, {advice}") from error
+        else:
+            _require_no_service(rest, namespace, admitted)
+            _require_spare_quota(rest, namespace, admitted)
+            return variant, admitted
+    raise KeptOutError(f"{rejection}. To go on, {SETTINGS_ADVICE}, or have the pod exempted from that rule")
+
+
+def _variant(pod: Manifest, identity: Mapping[str, int], bounds: Sequence[Manifest]) -> Manifest:
+    variant = copy.deepcopy(pod)
+    [container] = variant["spec"]["containers"]
+    variant["spec"]["securityContext"] |= identity
+    container["securityContext"] |= {key: value for key, value in identity.items() if key != "fsGroup"}
+    container["resources"] = resources_within(bounds)
+    return variant
+
+
+def resources_within(bounds: Sequence[Manifest]) -> dict[str, dict[str, str]]:
+    """Return the prober's requests and limits, changed as little as these entries of LimitRanges demand.
+
+    Source: Kubernetes documentation, "Limit Ranges".
+    """
+
+    def values(field: str, resource: str) -> list[Fraction]:
+        return [quantity(value) for item in bounds if (value := quantities(item, field).get(resource))]
+
+    requests, limits = {}, {}
+    for resource, (wanted_request, wanted_limit, unit) in RESOURCES.items():
+        scale = quantity(f"1{unit}")
+        minimums = [math.ceil(value / scale) for value in values("min", resource)]
+        limit = min([max([wanted_limit, *minimums]), *(value // scale for value in values("max", resource))])
+        by_ratio = [math.ceil(limit / ratio) for ratio in values("maxLimitRequestRatio", resource)]
+        requests[resource] = f"{min(limit, max([wanted_request, *minimums, *by_ratio]))}{unit}"
+        limits[resource] = f"{limit}{unit}"
+    return {"requests": requests, "limits": limits}
+
+
+def _require_no_service(rest: Rest, namespace: str, probe: Pod) -> None:
+    for service in rest.readable_items(resource_path("services", namespace), Service):
+        if matches_map(service.spec.selector, probe.labels):
+            raise KeptOutError(
+                f"Service {namespace}/{service.name} would send its users to the probe pod; "
+                "give that other labels under `probe_pods` in the policy"
+            )
+
+
+def _require_spare_quota(rest: Rest, namespace: str, probe: Pod) -> None:
+    """Raise `KeptOutError` if the probe pod would take the last room for a Deployment's surge or replacement pod."""
+    quotas = rest.readable_items(resource_path("resourcequotas", namespace), ResourceQuota)
+    pods = rest.items(resource_path("pods", namespace), Pod) if quotas else []
+    staying = {
+        PodInfo(namespace=namespace, labels=pod.labels, spec=pod.spec): pod
+        for pod in pods
+        if not pod.finished and not pod.metadata.deletion_timestamp
+    }
+    own = PodInfo(namespace=namespace, labels=probe.labels, spec=probe.spec)
+    for quota in quotas:
+        scopes = [term.get("scopeName") for term in mappings(quota.spec, "scopeSelector.matchExpressions")]
+        if "NotTerminating" in (*scopes, *texts(quota.spec, "scopes")):  # the probe pod has a deadline
+            continue
+        before = Quota(quota, staying, defaults_known=True)
+        after = Quota(quota, [*staying, own], defaults_known=True)
+        for info, pod in staying.items():
+            owner = pod.controller
+            if owner and owner.kind == "ReplicaSet" and before.room_for(info) and not after.room_for(info):
+                needed = ", ".join(_format(name, 2 * amount) for name, amount in after.usage(own).items())
+                raise KeptOutError(
+                    f"a probe pod would leave no room in ResourceQuota {namespace}/{quota.name} for the successor of "
+                    f"pod {pod.name}. To go on, raise the quota by {needed}, which is enough for two probe pods"
+                )
+
+
+def _format(name: str, amount: int) -> str:
+    if name.endswith(("memory", "storage")):
+        return f"{name}={math.ceil(amount / 2**20)}Mi"
+    return f"{name}={amount}{'m' if name.endswith('cpu') else ''}"

@@ -1,0 +1,32 @@
+"""Predicts with server-side dry runs what the cluster's admission rules would refuse of an experiment."""
+
+from __future__ import annotations
+
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.safety import safety_session
+from evenkeel.chaos.safety.preflight import Refusal
+from evenkeel.kube import admission
+from evenkeel.kube.rest import RestError
+
+
+def refusals(run: ExperimentRun, victim: Victim) -> list[Refusal]:
+    """Return a refusal if admission rejects the fault's own change or its helper pod.
+
+    Raises:
+        ClusterError: The privileged pod for its node is rejected, or a request failed.
+    """
+    cluster, requirements = run.context.cluster, run.fault.requirements
+    if requirements.capabilities_for(run.experiment.target):
+        # A run that has begun creates the pod's namespace, and so also sees the rules that apply only there.
+        cluster.check_node_access(read_only=not safety_session.holds_lease(cluster))
+    try:
+        if requirements.dry_run is not None:
+            requirements.dry_run(run.context, victim)
+    except RestError as error:
+        if admission.is_rejection(error):
+            advice = "ask for an exemption from that rule, or leave this fault out"
+            return [Refusal(str(victim), f"the cluster rejects the fault: {error}", advice)]
+        if error.status != 404:  # the victim has been replaced meanwhile, and the run chooses again
+            raise
+    return []

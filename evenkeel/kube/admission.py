@@ -1,0 +1,62 @@
+"""Asks the API server whether it would admit a pod.
+
+Source: Kubernetes documentation, "Kubernetes API Concepts", section "Dry-run".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from http import HTTPStatus
+from typing import Any
+
+import msgspec
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import Rest, RestError, resource_path
+
+DRY_RUN = {"dryRun": "All"}
+TIMEOUT_S = 35.0  # a webhook may take 30 s
+SETTLE_TIMEOUT_S = 10.0
+EXCEEDED_QUOTA = "exceeded quota"
+STAND_IN_NAMESPACE = "default"
+# A new namespace has no service account yet, and a quota counts a deleted pod for a moment longer.
+_TRANSIENT = ("error looking up service account", "status unknown for quota", EXCEEDED_QUOTA)
+# RBAC, Pod Security, quotas and LimitRanges say nothing about another namespace.
+_OF_ONE_NAMESPACE = ("cannot create resource", "violates PodSecurity", "quota", "per Container", "per Pod")
+
+
+def is_rejection(error: RestError) -> bool:
+    """Return whether the API server refused a request, as opposed to failing. A webhook may choose any status."""
+    return error.status in (400, 403, 422) or "denied the request" in str(error)
+
+
+def dry_run_pod(rest: Rest, namespace: str, manifest: Mapping[str, Any]) -> Pod:
+    """Return the pod as admission would store it, with its defaults and sidecars. Nothing is created.
+
+    For a namespace that does not exist yet, the pod is tried in `default`, which shows the cluster-wide rules.
+
+    Raises:
+        RestError: The pod is rejected, or the request failed.
+    """
+    for _ in attempts(SETTLE_TIMEOUT_S, every_s=0.25):
+        try:
+            return _post(rest, namespace, manifest)
+        except RestError as error:
+            last_error = error
+            if not any(text in str(error) for text in _TRANSIENT):
+                break
+    if last_error.status != HTTPStatus.NOT_FOUND and "is being terminated" not in str(last_error):
+        raise last_error
+    try:
+        return _post(rest, STAND_IN_NAMESPACE, manifest)
+    except RestError as error:
+        if any(text in str(error) for text in (*_OF_ONE_NAMESPACE, *_TRANSIENT)):
+            return msgspec.convert(manifest, Pod)
+        note = f"tried in {STAND_IN_NAMESPACE}, because the namespace {namespace} does not exist yet"
+        raise RestError(f"{error} ({note})", error.status) from error
+
+
+def _post(rest: Rest, namespace: str, manifest: Mapping[str, Any]) -> Pod:
+    response = rest.request("POST", resource_path("pods", namespace), DRY_RUN, manifest, timeout_s=TIMEOUT_S)
+    return msgspec.json.decode(response, type=Pod)
