@@ -7,15 +7,14 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-import yaml
 
-from evenkeel.chaos.clients.probes import network_policy
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import baseline
 from evenkeel.chaos.result import Result
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import FABRIC_ADDRESS
+from tests.chaos.advice import advised_policies
 from tests.lab.reference_systems import installed_system
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
@@ -49,14 +48,13 @@ def kill_a_pod(lab: Lab, folder: Path) -> Result:
 def test_blocked_probe_pods_name_an_ingress_rule_that_admits_them(
     lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    rule = network_policy.ingress_rule(lab)
     with installed_system(lab, "network-policy"), ingress_rules(lab, FROM_MACHINES):
         with monkeypatch.context() as patch:
             patch.setattr(baseline, "TIMEOUT_S", 15.0)
             blocked = kill_a_pod(lab, tmp_path)
         assert (blocked.verdict, blocked.injected) == ("unknown", None)
-        assert rule in blocked.reason
-        with ingress_rules(lab, FROM_MACHINES, yaml.safe_load(rule)):
+        [advised] = advised_policies(blocked.reason)
+        with ingress_rules(lab, FROM_MACHINES, *advised["spec"]["ingress"]):
             admitted = kill_a_pod(lab, tmp_path)
     assert admitted.injected is not None, admitted.reason
     [service] = [target for target in admitted.targets if target.name == "service reference/web"]

@@ -11,6 +11,7 @@ from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import pod_poller
 from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
+from evenkeel.kube.admission import DRY_RUN
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource_path
 
@@ -58,6 +59,13 @@ def delete_pods(context: ExperimentContext, victim: Victim) -> None:
         pods[name] = pod
     kill = victim.target != GRACEFUL_DELETE_TARGET
     run_concurrently(lambda name: overlap.delete_pod(context.rest, pods[name], kill=kill, missing_ok=False), list(pods))
+
+
+def dry_run(context: ExperimentContext, victim: Victim) -> None:
+    """Raise `RestError` if the cluster would reject the deletion of one of the victim's pods."""
+    for name in victim.names:
+        # The API server reads the options from the body if there is one, and otherwise from the query.
+        context.rest.delete(resource_path("pods", victim.namespace, name), DRY_RUN, {"dryRun": ["All"]})
 
 
 def system_pods(context: ExperimentContext, selector: str) -> list[Pod]:

@@ -155,7 +155,7 @@ class Client:
         return next((pod for pod in pods if pod.name == self.pod), None)
 
     def wait_until_running(self) -> str:
-        """Wait for the sidecars and the prober's log. Return an empty string, or the pod's state. Raises `RestError`."""
+        """Wait for the sidecars and the log. Return an empty string, or the pod's state. Raises `RestError`."""
         for _ in attempts(self.start_timeout_s, POLL_S):
             pod = self.read_pod()
             if pod is None:
@@ -175,16 +175,18 @@ class Client:
         """Return the state of a pod that does not work, with the reasons that its containers and its log give."""
         details = [self.log_problem]
         if pod is not None:
-            for status in (*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ())):
-                if (waiting := status.state.waiting) and waiting.message:
-                    details.append(f"{status.name}: {redact.message(waiting.message)}")
+            details += [
+                f"{status.name}: {redact.message(waiting.message)}"
+                for status in (*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ()))
+                if (waiting := status.state.waiting) and waiting.message
+            ]
             if self._has_sidecars and not pod.ready and not _prober_end(pod):
                 injected = [container.name for _, container in pod.spec.all_containers if container.name != CONTAINER]
                 details.append(f"not Ready, with the injected containers {', '.join(injected)}")
         return f"{helper_pods.pod_state(pod)} ({'; '.join(filter(None, details)) or 'its log is empty'})"
 
     def obstacles(self) -> list[network_policy.Obstacle]:
-        """Return the NetworkPolicies that forbid its requests, which the cluster may not enforce. Raises `RestError`."""
+        """Return the NetworkPolicies that forbid its requests, enforced or not. Raises `RestError`."""
         return network_policy.obstacles(self._rest, self.placement, self.targets)
 
     def blocked_servers(self, obstacles: Sequence[network_policy.Obstacle]) -> set[str]:

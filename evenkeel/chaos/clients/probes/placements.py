@@ -95,10 +95,10 @@ def mesh_member(context: ExperimentContext) -> dict[str, Any] | None:
     return None
 
 
-def usable(context: ExperimentContext, defaults: Sequence[Target]) -> list[Target]:
-    """Return those of the default requests that show anything from where the probe pods run. Raises `RestError`."""
-    through_proxy = [target for target in defaults if mesh.can_carry(target)]
-    return through_proxy if len(through_proxy) < len(defaults) and mesh_member(context) else list(defaults)
+def usable(context: ExperimentContext, targets: Sequence[Target]) -> list[Target]:
+    """Return those of the requests that show anything from where the probe pods run. Raises `RestError`."""
+    through_proxy = [target for target in targets if mesh.can_carry(target)]
+    return through_proxy if len(through_proxy) < len(targets) and mesh_member(context) else list(targets)
 
 
 def _on_application_nodes(context: ExperimentContext, avoided: Collection[str], near: str) -> list[Placement]:

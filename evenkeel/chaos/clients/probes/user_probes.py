@@ -14,7 +14,7 @@ from evenkeel.base.profile.fields import Probe, Profile, Secret
 from evenkeel.chaos.clients.prober import http, inside
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.schedule import prepare
-from evenkeel.chaos.clients.probes import health, routes
+from evenkeel.chaos.clients.probes import health, placements, routes
 from evenkeel.chaos.clients.probes.api_server import api_target
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -186,6 +186,8 @@ def _inside(
         for route, address in addresses.items()
         if route in context.internal_routes
     ]
+    if len(targets) > 1:
+        targets = placements.usable(context, targets) or targets
     if not targets:
         needed = " or ".join(addresses) or "a route to this Service"
         raise ValueError(

@@ -72,7 +72,7 @@ def deploy(context: ExperimentContext, webhook: str) -> None:
     *server_objects, configuration = manifests(webhook, certificate, key)
     for manifest in server_objects:
         helper_pods.create_object(rest, manifest)
-    helper_pods.create_pod(rest, webhook, POD_ROLE, _server_spec(webhook))
+    helper_pods.create_pod(rest, webhook, POD_ROLE, server_spec(webhook))
     rest.post(CONFIGURATIONS_PATH, configuration)
     for _ in attempts(READY_TIMEOUT_S, every_s=0.25):
         if all("unwanted label" in try_admission(rest, REJECTED_LABELS) for _ in range(REJECTIONS_UNTIL_READY)):
@@ -101,7 +101,8 @@ def delete_webhook(cluster: Cluster, webhook: str) -> None:
     helper_pods.delete_pod(cluster, webhook)
 
 
-def _server_spec(webhook: str) -> dict[str, Any]:
+def server_spec(webhook: str) -> dict[str, Any]:
+    """Return the spec of the pod that serves the webhook."""
     command = ["/agnhost", "webhook", "--tls-cert-file=/tls/tls.crt", "--tls-private-key-file=/tls/tls.key"]
     probe = {"httpGet": {"scheme": "HTTPS", "path": "/readyz", "port": PORT}, "periodSeconds": 1}
     spec = helper_pods.pod_spec(

@@ -70,7 +70,11 @@ class WebhookDead(Fault):
     title = "kill the server of an admission webhook"
     targets = {"own": "Evenkeel's own webhook with failurePolicy Fail, for the pods of Evenkeel's namespace"}
     control_plane_targets = tuple(targets)
-    requirements = Requirements(permissions=helper_webhook.PERMISSIONS, setup=deploy_webhook)
+    requirements = Requirements(
+        permissions=helper_webhook.PERMISSIONS,
+        setup=deploy_webhook,
+        dry_run=lambda context, victim: helper_pods.dry_run(context.rest, helper_webhook.server_spec(victim.name)),
+    )
     disruption = Disruption(stopped_probes={POD_CREATE_PROBE})
     timing = Timing(observe_s=(8, 60))
     observers = (Probe(pod_creation_targets),)

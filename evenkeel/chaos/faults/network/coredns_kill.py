@@ -34,7 +34,7 @@ class CorednsKill(Fault):
     id = "F-19"
     title = "kill CoreDNS"
     targets = {"one": "one of its pods", "all": "all of its pods at once"}
-    requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS)
+    requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS, dry_run=pod_deletion.dry_run)
     disruption = Disruption(safeguards=(require_all_ready,))
     observers = (*pod_deletion.system_pod_observers(SELECTOR), Probe(pod_dns.dns_targets))
 

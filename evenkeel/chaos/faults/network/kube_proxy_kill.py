@@ -34,7 +34,7 @@ class KubeProxyKill(Fault):
     id = "F-07"
     title = "kill kube-proxy"
     targets = {"worker": "the kube-proxy of the worker that runs most pods of the application"}
-    requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS)
+    requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS, dry_run=pod_deletion.dry_run)
     observers = (*pod_deletion.system_pod_observers(SELECTOR), Probe(worker_dns_targets))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

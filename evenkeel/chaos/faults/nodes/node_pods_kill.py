@@ -35,7 +35,7 @@ class NodePodsKill(Fault):
     targets = {"kill": "with no time to shut down, on the worker that runs most of them"}
     application_targets = tuple(targets)
     aims = (NamedNode,)
-    requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
+    requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS, dry_run=pod_deletion.dry_run)
     disruption = Disruption(safeguards=(require_unexhausted_budgets,))
     observers = (Steps(replacements.replacement_steps),)
 

@@ -117,6 +117,7 @@ class ResourceHog(Fault):
         target_capabilities={INODES_TARGET: {Capability.NODE_EXEC}},
         permissions=(*helper_pods.PERMISSIONS, Permission("get", "pods", "metrics.k8s.io", NAMESPACE)),
         setup=provide_images,
+        dry_run=lambda context, victim: helper_pods.dry_run(context.rest, _hog_spec(context, victim)),
     )
     timing = Timing(observe_s=(10, 90), verify_timeout_s=100.0)
     observers = (

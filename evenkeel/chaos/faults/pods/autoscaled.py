@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 
 import msgspec
 
@@ -39,16 +40,20 @@ class ScalingState(msgspec.Struct, frozen=True):
     active: str  # the ScalingActive condition: "True", or "False: REASON"
 
 
+def busy_spec() -> dict[str, Any]:
+    """Return the spec of a pod that uses all the CPU that it requests."""
+    limits = {"cpu": "60m", "memory": "32Mi"}
+    return helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER_IMAGE, [helper_pods.STRESS_BINARY, "--cpu", "1"], limits)
+
+
 def create_workload(rest: Rest, workload: str) -> None:
     """Create the Deployment and its autoscaler. Each pod uses its whole CPU limit, twice the target utilization.
 
     Raises:
         RestError: The API server rejected an object.
     """
-    limits = {"cpu": "60m", "memory": "32Mi"}
-    pod = helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER_IMAGE, [helper_pods.STRESS_BINARY, "--cpu", "1"], limits)
     template = Path(__file__).with_suffix(".yaml")
-    for manifest in helper_pods.render_manifest(template, workload=workload, fewest=MIN_REPLICAS, pod=pod):
+    for manifest in helper_pods.render_manifest(template, workload=workload, fewest=MIN_REPLICAS, pod=busy_spec()):
         helper_pods.create_object(rest, manifest)
 
 

@@ -90,7 +90,9 @@ class EndpointLoss(Fault):
     title = "remove an endpoint from a Service"
     targets = {DELETED_TARGET: "its pod is deleted", UNREADY_TARGET: "its pod is not ready for a while"}
     requirements = Requirements(
-        permissions=endpoints.PERMISSIONS, setup=lambda context, victim: endpoints.create_service(context)
+        permissions=endpoints.PERMISSIONS,
+        setup=lambda context, victim: endpoints.create_service(context),
+        dry_run=lambda context, victim: helper_pods.dry_run(context.rest, endpoints.server_spec()),
     )
     disruption = Disruption(safeguards=(require_no_leftovers,))
     timing = Timing(observe_s=(4, 45), verify_timeout_s=60.0)

@@ -55,13 +55,8 @@ class _DialResponse(msgspec.Struct):
     responses: list[str] = []
 
 
-def create_service(context: ExperimentContext) -> None:
-    """Create the Service and its pods, and wait until all are ready endpoints.
-
-    Raises:
-        ClusterError: An object could not be created, or the pods were not ready within `CREATE_TIMEOUT_S`.
-    """
-    context.cluster.load_images([helper_pods.AGNHOST_IMAGE])
+def server_spec() -> dict[str, Any]:
+    """Return the spec of the Service's pods."""
     pod = helper_pods.pod_spec(
         helper_pods.AGNHOST_IMAGE,
         ["/agnhost", "netexec", f"--http-port={PORT}"],
@@ -69,6 +64,17 @@ def create_service(context: ExperimentContext) -> None:
         readinessProbe={"httpGet": {"path": "/healthz", "port": PORT}, "periodSeconds": 1},
     )
     pod["readinessGates"] = [{"conditionType": READINESS_GATE}]
+    return pod
+
+
+def create_service(context: ExperimentContext) -> None:
+    """Create the Service and its pods, and wait until all are ready endpoints.
+
+    Raises:
+        ClusterError: An object could not be created, or the pods were not ready within `CREATE_TIMEOUT_S`.
+    """
+    context.cluster.load_images([helper_pods.AGNHOST_IMAGE])
+    pod = server_spec()
     for manifest in helper_pods.render_manifest(Path(__file__).with_suffix(".yaml"), replicas=REPLICAS, pod=pod):
         helper_pods.create_object(context.rest, manifest)
     status = "no pod"

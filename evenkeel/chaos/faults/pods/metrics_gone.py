@@ -52,6 +52,12 @@ def create_autoscaled_workload(context: ExperimentContext, victim: Victim) -> No
         autoscaled.wait_for_scale_up(context, victim.tag)
 
 
+def dry_run(context: ExperimentContext, victim: Victim) -> None:
+    """Raise `RestError` if the cluster would reject the pods of that workload."""
+    if victim.target == METRICS_SERVER_TARGET:
+        helper_pods.dry_run(context.rest, autoscaled.busy_spec())
+
+
 def metrics_server_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
     """Return the pods that serve the metrics API as one footprint; none for Prometheus, which runs outside."""
     if victim.target == PROMETHEUS_TARGET:
@@ -108,6 +114,7 @@ class MetricsGone(Fault):
             Permission("patch", "deployments/scale", "apps", SYSTEM_NAMESPACE),
         ),
         setup=create_autoscaled_workload,
+        dry_run=dry_run,
     )
     disruption = Disruption(footprints=metrics_server_footprints)
     timing = Timing(observe_s=(20, 90), verify_timeout_s=60.0)

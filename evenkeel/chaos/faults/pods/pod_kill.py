@@ -56,7 +56,7 @@ class PodKill(Fault):
     }
     application_targets = tuple(targets)
     aims = (NamedPod, NamedWorkloads)
-    requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
+    requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS, dry_run=pod_deletion.dry_run)
     disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,))
     observers = (Poll(other_pods_poller), Steps(replacement_steps))
 

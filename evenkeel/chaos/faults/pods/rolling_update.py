@@ -32,6 +32,7 @@ from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow
 from evenkeel.chaos.safety.rollback import Rollback, rollback
+from evenkeel.kube.admission import DRY_RUN
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.quantities import InvalidValueError
@@ -72,6 +73,14 @@ def _strategy_refusals(context: ExperimentContext) -> list[Refusal]:
         advice = "test an update through its operator, with `chaos.patched`"
         return [Refusal(context.app, "replaces no pod when its template changes", advice)]
     return []
+
+
+def dry_run(context: ExperimentContext, victim: Victim) -> None:
+    """Raise `RestError` if the cluster would reject a change of a targeted workload's pod template."""
+    patch = {"spec": {"template": {"metadata": {"annotations": {revisions.TAG_ANNOTATION: victim.tag}}}}}
+    for target in targeted(context):
+        path = application.api_path(target.applications[0])
+        context.rest.request("PATCH", path, DRY_RUN, patch, content_type="application/merge-patch+json")
 
 
 def rollout_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
@@ -167,10 +176,11 @@ class RollingUpdate(Fault):
     aims = (NamedWorkloads,)
     is_gradual = True
     requirements = Requirements(
+        dry_run=dry_run,
         permissions=(
             Permission("patch", "deployments", "apps", APP_NAMESPACE),
             *allow("list delete", "replicasets", "apps", APP_NAMESPACE),
-        )
+        ),
     )
     disruption = Disruption(safeguards=(require_working_strategy,), footprints=rollout_footprints)
     timing = Timing(observe_s=(10, 120), healthy_within_s=240, verify_timeout_s=60.0)
