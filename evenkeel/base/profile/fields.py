@@ -178,6 +178,9 @@ class ProbePodSettings(Section, frozen=True):
     """Any Linux image; none of its programs is run. Empty: one that the node already has."""
     run_as_user: int = 0
     """The user and group ID. 0: 65534, or the application's if that is rejected."""
+    namespace: str = ""
+    """Where they run, unless the run is confined to a namespace. Empty: the application's if it is in a known mesh, and
+    otherwise evenkeel."""
     service_account: str = ""
     """The service account, which is the pods' identity in a mesh. Empty: the namespace's default."""
 

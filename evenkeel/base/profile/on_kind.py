@@ -7,7 +7,17 @@ from msgspec.structs import replace
 from evenkeel.base.profile.fields import Profile
 
 KIND = "kind"  # the name of the provider, and of its built-in profile
-_REAL_SYSTEM_KEYS = ("nodes", "prometheus", "grafana", "corroboration", "objectives", "stop", "traffic", "journeys")
+_REAL_SYSTEM_KEYS = (
+    "nodes",
+    "probe_pods",
+    "prometheus",
+    "grafana",
+    "corroboration",
+    "objectives",
+    "stop",
+    "traffic",
+    "journeys",
+)
 
 
 def applies(provider: str, environment: str) -> bool:

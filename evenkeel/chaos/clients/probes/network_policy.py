@@ -159,6 +159,6 @@ def general_advice(namespace: str) -> str:
     """Return what to do when a target never responds, and no NetworkPolicy that can be read explains it."""
     return (
         "If a NetworkPolicy or a network plugin's own policy blocks the probe pods, allow their egress and add this "
-        f"ingress rule: {json.dumps(ingress_rule(namespace))}. With strict mTLS, the account must be allowed to "
-        "create pods in the application's namespace. `inside` in the policy can leave out a route, such as node-port"
+        f"ingress rule: {json.dumps(ingress_rule(namespace))}. With strict mTLS, they must run within the mesh: "
+        "set `probe_pods.namespace` in the policy. Its `inside` can leave out a route, such as node-port"
     )

@@ -55,14 +55,15 @@ def candidates(context: ExperimentContext, avoided: Collection[str], near: str =
     Raises:
         RestError: Nodes or pods can't be listed.
     """
-    member = mesh_member(context)
+    member, settings = mesh_member(context), context.cluster.probe_pods
     if context.cluster.confined_to:
         found = _on_application_nodes(context, avoided, near)
+    elif settings.namespace:
+        found = [replace(placement, namespace=settings.namespace) for placement in find(context.rest, avoided, near)]
     elif member is not None:
         found = [_beside(placement, member) for placement in find(context.rest, avoided, near)]
     else:
         found = find(context.rest, avoided, near)
-    settings = context.cluster.probe_pods
     if member is not None:
         labels = mesh.opt_ins(mapping(member, "metadata.labels"), mesh.OPT_IN_LABELS)
         annotations = mesh.opt_ins(mapping(member, "metadata.annotations"), mesh.OPT_IN_ANNOTATIONS)
