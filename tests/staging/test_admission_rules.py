@@ -19,7 +19,7 @@ def test_the_run_goes_on_without_the_faults_whose_privileged_pod_is_rejected(sta
     account = f"--serviceaccount={staging.name}:team"
     staging.kubectl("create", "clusterrolebinding", staging.name, "--clusterrole=cluster-admin", account)
     staging.cleanup.callback(staging.kubectl, "delete", "clusterrolebinding", staging.name)
-    options = f"-n{staging.name}", "--scenario=pod,dependencies", "--accept-outage"
+    options = f"-n{staging.name}", "--scenario=pod,dependency", "--accept-outage"
     policy = {"nodes": {"shell": "pod"}}
 
     plan = staging.prove(*options, "--dry-run", policy=policy)
