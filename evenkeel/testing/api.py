@@ -115,6 +115,11 @@ class Chaos:
         ends only when the pods that it has replaced have shut down.
 
         Blocks nest. Their blast radii are combined, and the outer one waits for the health of what both have hit.
+        A fault is refused if its rollback would end another one, as for two bad links on one node.
+
+        A fault that lasts until its rollback stays until each open client has made three calls, or for about 2 seconds.
+        One on dependencies begins when its filters are in place. The test fails if they hit no packet, if a new pod of
+        the caller starts, or if the caller reaches the dependency at a new address.
 
         Args:
             name: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file, relative to the
@@ -203,7 +208,9 @@ class Chaos:
         block_type = MeasuredBlock if settings.must_survive or stop_conditions.outage_limit_s(run) else Block
         on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
         block = block_type(run, [stop_conditions.on_watchdog(run), *on_outage])
-        statement = entered(block, start=start, recording=self._recording(block), session=self._request.node.session)
+        statement = entered(
+            block, self._clients, start=start, recording=self._recording(block), session=self._request.node.session
+        )
         return self._with_check.expect(experiment.name, statement)
 
     @contextmanager
@@ -255,8 +262,10 @@ class Chaos:
 
         Args:
             call: A plain or async function. It fails by raising an exception, or by returning False, an HTTP response
-                with a status of 400 or more, an exception, a failed `CompletedProcess`, or a list with one of the last
-                three. Any other value succeeds, also the exit code that `os.system` returns.
+                with a status of 400 or more, an exception, a failed `CompletedProcess`, a tuple that begins with False,
+                or a list with one of the last four. A number fails if it is the non-zero exit code of a process that
+                the call has started, as from `os.system`, or if it is 400 to 599 and every success has returned 200 to
+                204. Any other value succeeds.
             rate: The calls a second. There are fewer while a call takes longer than the interval.
             timeout_s: The seconds after which a call has failed, whether or not it returns.
             name: Its name in messages and reports. The default is the function's.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import math
 import time
 from abc import ABC, abstractmethod
@@ -9,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import Protocol, TypeVar
+from typing import Protocol, Self, TypeVar
 
 import pytest
 from msgspec.structs import replace
@@ -125,13 +126,16 @@ class Figures:
         __tracebackhide__ = True
         return self._figure("p99_s", partial(figures.latency_s, share=0.99))
 
-    def during(self, fault: HasTimes) -> Figures:
+    def during(self, fault: HasTimes) -> Self:
         """Return the figures for one fault, throughout which the client must have run.
 
         They cover the time from the injection until the application was healthy again. Only `succeeded` is narrower:
-        it counts the calls that began after the fault was proven and ended before its rollback.
+        it counts the calls that began after the fault was proven and ended before its rollback. `lost` and
+        `duplicated` also cover all earlier calls, because a fault can lose what was stored before it.
         """
-        return Figures(self.name, self._read, fault)
+        narrowed = copy.copy(self)
+        narrowed._fault = fault
+        return narrowed
 
     def request(self, name: str) -> Figures:
         """Return the figures of one request of a locustfile by its method and name, such as "POST /checkout"."""
@@ -292,7 +296,7 @@ class Writes(FunctionClient):
     def _anomalies(self, kind: str, span: Span) -> list[int]:
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
-        writes = span.history.calls
+        writes = span.history.between(-NEVER, span.end) if self._fault else span.history.calls
         found = read_back.check(writes, self._first, self._read_back, self._schedule.timeout_s)
         if not found[kind] and len(found[LOST]) == sum(not write.error for write in writes):
             raise NotMeasuredError("read_back returns none of the writes; it must return all of them each time")
@@ -322,7 +326,8 @@ class Journey(FunctionClient):
     def _lost(self, span: Span) -> int:
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
-        settlement = self._journey.settle(NEVER, CHECK_PATIENCE_S)
+        later = (call.start for call in span.history.calls if self._fault and call.start > span.end)
+        settlement = self._journey.settle(min(later, default=NEVER), CHECK_PATIENCE_S)
         if settlement.problem:
             raise NotMeasuredError(settlement.problem)
         if not settlement.accepted:
@@ -409,6 +414,14 @@ def _unfinished_disruption() -> str:
     """Return the name of a kill, rollout or change that is still under way. It is empty if there is none."""
     runs = (run for run in runs_in_effect() if run.fault.is_transient or run.fault.finish)
     return next((run.experiment.name for run in runs if not run.recovered), "")
+
+
+def await_samples(clients: Iterable[Client], times: FaultTimes) -> None:
+    """Wait until each open client has met a fault. A very short one would otherwise seem to be harmless."""
+    for client in clients:
+        for _ in attempts(figures.STEADY_S + client._patience_s, POLL_S):
+            if client._final is not None or figures.has_sampled(client._recorded(), times):
+                break
 
 
 def recorded_calls(client: Figures) -> list[Call]:

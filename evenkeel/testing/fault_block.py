@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 
 import pytest
@@ -16,14 +16,16 @@ from evenkeel.chaos.faults.observers import recovery_steps
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.interrupt import MESSAGE, Interrupted
+from evenkeel.testing.clients import Client, await_samples
 from evenkeel.testing.outcome import Outcome
 
 
 class FaultBlock:
     """A fault that is in place, or prepared, within a `with` statement. `Chaos.fault` yields it."""
 
-    def __init__(self, block: Block) -> None:
+    def __init__(self, block: Block, clients: Sequence[Client] = ()) -> None:
         self._block = block
+        self._clients = clients
         self._run = block.run
 
     def __repr__(self) -> str:
@@ -117,13 +119,18 @@ class FaultBlock:
     def stop(self) -> None:
         """Roll the fault back and wait for a healthy cluster now, instead of at the end of the block."""
         __tracebackhide__ = True
-        _complete(self._block)
+        _complete(self._block, self._clients)
         self._block.stop()
 
 
 @contextmanager
 def entered(
-    block: Block, *, start: bool, recording: AbstractContextManager[None], session: pytest.Session
+    block: Block,
+    clients: Sequence[Client],
+    *,
+    start: bool,
+    recording: AbstractContextManager[None],
+    session: pytest.Session,
 ) -> Iterator[FaultBlock]:
     """Run a test's code within `block`, and fail the test unless the fault was proven and has ended well.
 
@@ -136,8 +143,8 @@ def entered(
             block.require_sustainable()
             if start:
                 _inject(block)
-            yield FaultBlock(block)
-            _complete(block)
+            yield FaultBlock(block, clients)
+            _complete(block, clients)
     except (pytest.skip.Exception, pytest.xfail.Exception):
         # A skip must not hide what went wrong, such as a rollback that failed.
         if not (block.run.problems or block.run.trigger or result_of(block).verdict == Verdict.FAIL):
@@ -163,11 +170,15 @@ def _inject(block: Block) -> None:
     progress.report(f"{block.run.experiment.name} is in place")
 
 
-def _complete(block: Block) -> None:
-    """Keep the rollback from ending a rollout that has only begun, or an outage that the policy is to judge."""
+def _complete(block: Block, clients: Sequence[Client]) -> None:
+    """Keep the rollback from ending a rollout that has only begun, or an outage that is yet to be measured."""
     __tracebackhide__ = True
     run = block.run
-    if run.recovered or not run.times.proven < run.times.rollback_started == NEVER:
+    if not run.times.proven < run.times.rollback_started == NEVER:
+        return
+    if not run.fault.is_transient:
+        await_samples(clients, run.times)
+    if run.recovered:
         return
     if run.settings.must_survive:
         block.wait_for_recovery()

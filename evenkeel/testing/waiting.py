@@ -11,7 +11,7 @@ from typing import TypeVar, overload
 import pytest
 
 from evenkeel.base.confidentiality import redact
-from evenkeel.chaos.clients.functions.caller import Caller, describe, failure_in, is_unfinished, name_of
+from evenkeel.chaos.clients.functions.caller import Caller, describe, is_unfinished, name_of
 
 T = TypeVar("T")
 
@@ -57,7 +57,7 @@ def eventually(condition: Callable[[], object], *, within_s: float) -> object:
                 raise TypeError(
                     f"{name_of(condition)} returns a {type(value).__name__}, which is always true: return its result"
                 )
-            elif failure := failure_in(value):
+            elif failure := attempt.returned_failure():
                 seen = [f"it last returned {failure}"]
             elif value:
                 return value

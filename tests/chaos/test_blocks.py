@@ -15,6 +15,8 @@ from msgspec.structs import replace
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import stop_conditions
+from evenkeel.chaos.faults.nodes.node_drain import NodeDrain
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.monitor import Condition
@@ -63,9 +65,21 @@ def test_an_inner_block_rolls_back_only_its_own_fault(api: FakeApi, chaos: Chaos
         with chaos.fault("node-drain") as inner:
             assert sorted(api.cordoned()) == sorted(outer.nodes + inner.nodes)
         assert api.cordoned() == outer.nodes
-        assert inner.times.effects_ended == NEVER
     assert api.cordoned() == []
-    assert outer.times.healthy < inner.times.effects_ended < NEVER
+    assert inner.times.effects_ended < outer.times.rollback_started
+
+
+def test_a_fault_is_refused_if_its_rollback_would_end_an_enclosing_one(
+    api: FakeApi, chaos: Chaos, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with chaos.fault("node-drain") as outer:
+        outer.wait_for_recovery()
+        own_rollback = NodeDrain.rollback
+        shared = Victim("Node", outer.nodes[0], nodes=tuple(outer.nodes))
+        monkeypatch.setattr(NodeDrain, "rollback", lambda fault, context, _: own_rollback(fault, context, shared))
+        with pytest.raises(Failed, match="another block"), chaos.fault("node-drain"):
+            pass
+        assert api.cordoned() == outer.nodes
 
 
 def test_an_exception_of_the_test_is_passed_on_after_the_recovery(api: FakeApi, chaos: Chaos) -> None:

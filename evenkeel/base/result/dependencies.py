@@ -84,6 +84,8 @@ class Observations:
 
     edges: list[Edge]
     gaps: list[str]
+    unobserved: tuple[str, ...] = ()
+    """The workloads whose connections were looked for in vain, and whose calls no other source has shown."""
 
 
 @dataclass(frozen=True)

@@ -145,6 +145,15 @@ def succeeding(history: CallHistory, since: float) -> bool | None:
     return not any(outages.is_failing(named, history.end, STEADY_S) for named in by_name(history.calls).values())
 
 
+def has_sampled(history: CallHistory, fault: FaultTimes) -> bool:
+    """Return whether a fault has lasted for a few calls, or for so long that one which hangs stands out."""
+    starts = [call.start for call in history.calls if call.start >= fault.proven]
+    if len(starts) >= SUCCESS_THRESHOLD and history.is_complete(starts[-1]):
+        return True
+    usual_s = median([call.duration_s for call in history.calls if call.ok] or [0.0])
+    return history.end - fault.proven >= STEADY_S + SUCCESS_THRESHOLD * usual_s
+
+
 def _lifted_faults(span: Span) -> list[FaultTimes]:
     return [fault for fault in span.faults if span.start < fault.lifted < span.end]
 
@@ -154,11 +163,10 @@ def _released_calls(span: Span) -> set[Call]:
     released: set[Call] = set()
     for fault in _lifted_faults(span):
         for calls in by_name(span.history.calls).values():
-            usual_s = median(call.duration_s for call in calls)
             unaided = [call.duration_s for call in calls if call.ok and fault.injected <= call.end <= fault.lifted]
-            explained_s = max(unaided, default=0.0) + outages.RESOLUTION_S
-            waiting = [call for call in calls if _is_waiting(call, fault.lifted, usual_s)]
-            released.update(call for call in waiting if call.ok and call.duration_s > explained_s)
+            slowest_s = max(unaided, default=0.0)
+            explained_s = min(slowest_s + outages.RESOLUTION_S, 2 * slowest_s + JITTER_S)
+            released.update(call for call in _waiting(calls, fault.lifted) if call.ok and call.duration_s > explained_s)
     return released
 
 
@@ -166,16 +174,21 @@ def _require_own_recovery(span: Span, hint: str = RECOVERY_HINT) -> None:
     """Raise `NotMeasuredError` if calls were still failing or hanging when a fault's rollback began."""
     for lifted in (fault.lifted for fault in _lifted_faults(span)):
         for name, calls in by_name(span.history.between(span.start, span.end)).items():
-            usual_s = median(call.duration_s for call in span.history.calls if call.name == name)
-            is_waiting = any(_is_waiting(call, lifted, usual_s) for call in calls)
+            is_waiting = bool(_waiting([call for call in span.history.calls if call.name == name], lifted))
             if is_waiting or outages.is_failing(calls, lifted, outages.RESOLUTION_S):
                 raise NotMeasuredError(
                     f"{name} was still {'waiting' if is_waiting else 'failing'} when the fault was rolled back; {hint}"
                 )
 
 
-def _is_waiting(call: Call, at: float, usual_s: float) -> bool:
-    return call.start < at < call.end and _is_late(call.duration_s, usual_s)
+def _waiting(calls: Sequence[Call], at: float) -> list[Call]:
+    """Return the calls that were in flight at that time, and were late or far slower than any before them."""
+    usual_s = median(call.duration_s for call in calls)
+    slowest_s = max((call.duration_s for call in calls if call.end <= at), default=NEVER)
+    in_flight = (call for call in calls if call.start < at < call.end)
+    return [
+        call for call in in_flight if _is_late(call.duration_s, usual_s) or call.duration_s > 2 * slowest_s + JITTER_S
+    ]
 
 
 def _is_late(duration_s: float, usual_s: float) -> bool:

@@ -43,6 +43,8 @@ class NamedEdge(msgspec.Struct, frozen=True):
 
     caller: Application
     dependency: ServiceName | Address
+    observed_with: tuple[str, ...] = ()
+    """For an IP address from traffic, which stands for an unknown name: all known dependencies of the caller."""
 
 
 class CallerPod(msgspec.Struct, frozen=True):
@@ -63,6 +65,7 @@ class ResolvedEdge(msgspec.Struct, frozen=True):
     pods: tuple[CallerPod, ...]
     destinations: tuple[Destination, ...]
     workload_digest: str
+    observed_with: tuple[str, ...] = ()  # as in `NamedEdge`
 
     def __str__(self) -> str:
         return f"{self.caller} -> {self.dependency}"
@@ -72,7 +75,6 @@ class EdgeObservation(msgspec.Struct, kw_only=True):
     """What the filters and the sockets of an edge showed, and what happened to the caller's pods."""
 
     hit_packets: int
-    leak: str = ""  # how some traffic may have escaped the filters
     surviving_connections: int = 0  # established before the reset, and after it
     earlier_sockets: frozenset[tuple[str, int]] = frozenset()  # pod UID and local port, just before the rollback
     reconnected: bool = False  # the caller has tried to open a connection since the reset

@@ -136,6 +136,7 @@ class Block:
         with self._step():
             if self._stopped:  # by another thread, so its rollback is no longer pending
                 raise preparation.NotStartedError("not started: its block had ended")
+            recovery.note_ended_effects(self._stack.runs)
             injection.read_evidence(self.run)
             conditions = self._conditions()
             stop_conditions.require_clear(conditions)
@@ -165,6 +166,7 @@ class Block:
             if self._stopped:
                 return
             self._stopped = True
+            recovery.note_ended_effects(self._inner_runs)
             self._sustainer.confirm()
             self._end_fault()
             self._watching.close()
@@ -351,10 +353,11 @@ class Block:
         applications = context.all_applications
         if self.run.times.healthy < NEVER and not any(map(context.is_hit_by_others, applications)):
             for run in runs:
-                run.times.effects_ended = run.clock.now()
+                run.times.effects_ended = min(run.times.effects_ended, run.clock.now())
         elif in_place:
             in_place[-1]._inner_runs += runs
             in_place[-1].run.context.awaited_applications += applications
+            recovery.note_ended_effects(runs)
 
 
 def _faults_of(runs: Sequence[ExperimentRun]) -> OtherFaults | None:

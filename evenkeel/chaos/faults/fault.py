@@ -9,7 +9,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Protocol
 
 from evenkeel.chaos.context.aim import Aim
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -51,6 +51,16 @@ class BlockEnd:
     next_fault: float  # the monotonic time at which a fault of another kind was first injected within it, or infinity
 
 
+class EscapeWatch(Protocol):
+    """Looks for what a fault should cover and does not, such as a pod that started after the injection."""
+
+    def poll(self) -> None:
+        """Note the cluster's state. This is called every second, and before `describe`. Raises `ClusterError`."""
+
+    def describe(self) -> str:
+        """Return what has escaped since the injection and what to do, or an empty string. Raises `ClusterError`."""
+
+
 @dataclass(frozen=True)
 class Persistence:
     """How to tell that a fault is still in place. A block can't pass if its fault has ended before the rollback."""
@@ -61,6 +71,10 @@ class Persistence:
     """A function that says whether an early end is by design. The fault then runs only as an experiment."""
     keeps_disrupting: bool = True
     """False if the outage comes with the injection, as a drain's evictions do, and what stays in place is harmless."""
+    escapes: Callable[[ExperimentContext, Victim], EscapeWatch] | None = None
+    why_no_effect: Callable[[Victim, Evidence], str] | None = None
+    """A function for a fault whose effect needs traffic, which may come only within its block. If it still returns a
+    reason before the rollback, the fault is not proven."""
 
 
 class Fault(ABC):

@@ -5,14 +5,17 @@ Connections exist only while there is traffic, so the caller sends requests mean
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 from functools import partial
 
 from evenkeel.base.profile import Profile
+from evenkeel.base.result.plan import Omission, Subject, Untested
 from evenkeel.base.wording import one_line
 from evenkeel.chaos.context import monitoring
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
@@ -26,6 +29,10 @@ from evenkeel.model.dependencies.observation.conntrack import NodeShellError, sa
 
 PERIOD_S = 10.0
 NOT_SAMPLED = "connections on the nodes were not observed"
+UNOBSERVED = (
+    "its calls are unknown, because the nodes' connection tracking does not show them; "
+    "list them under `dependencies` in the policy, or write {} there if it has none"
+)
 
 
 def observe_cluster(settings: Settings, *namespaces: str) -> Observations:
@@ -50,9 +57,20 @@ def observe_cluster(settings: Settings, *namespaces: str) -> Observations:
             samples = _sample_nodes(cluster)
         except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:
             gaps.append(f"{NOT_SAMPLED}: {error}")
+            samples = ConnectionSamples()
     connect = partial(monitoring.prometheus_for, settings, profile, cluster)
     observations = observe_dependencies(settings.read_snapshot(), connect, samples, *namespaces)
     return replace(observations, gaps=[*gaps, *observations.gaps])
+
+
+def unknown_calls(application: Application, observations: Observations, declared: Collection[str]) -> list[Untested]:
+    """Return an entry for each service that was observed in vain. `declared` has the keys of `dependencies`."""
+    return [
+        Untested(Subject(name), Omission.NOT_MEASURED, UNOBSERVED)
+        for name, service in application.services.items()
+        if not service.unsupported_reason and set(service.row.workloads).intersection(observations.unobserved)
+        if {name, *service.aliases, *service.row.workloads}.isdisjoint(declared)
+    ]
 
 
 def _why_no_shell(settings: Settings, profile: Profile, cluster: Cluster) -> str:

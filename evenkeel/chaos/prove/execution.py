@@ -230,8 +230,6 @@ def _hold(block: Block, until: float) -> None:
 def _unused(block: Block, fault: PlannedFault) -> list[str]:
     with suppress(ClusterError):
         states = edge_filters.read_states(block.run.context, block.run.victim)
-        if block.run.times.proven == inf:  # a rare call may have come too late for the proof
-            return list(fault.targets)
         return [target for number, target in enumerate(fault.targets) if not edge_filters.hit_packets(states, number)]
     return []
 

@@ -9,16 +9,17 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Stage
+from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context.aim import NamedNode, NamedWorkloads, NamedZone
-from evenkeel.chaos.context.edges import edge_to
+from evenkeel.chaos.context.edges import Address, NamedEdge, edge_to
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.changes.patch import NamedObject, Patch
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.network.dependency_block import RESET_TARGET
+from evenkeel.chaos.faults.network.edge_resolution import is_ip_address
 from evenkeel.chaos.faults.network.pod_cut_off import DELETED_TARGET
 from evenkeel.chaos.faults.pod_deletion import GRACEFUL_DELETE_TARGET
 from evenkeel.chaos.prove import durations
@@ -71,7 +72,7 @@ def prepare(
     experiment, fault = runner.find_experiment(*FAULTS[planned.kind])
     apps = {name: service.app for name, service in application.services.items() if not service.unsupported_reason}
     if planned.kind in (Stage.SILENT, Stage.SLOW):
-        edges = [edge_to(apps[each.service], application.call(each).reference) for each in planned.subjects]
+        edges = [_edge(application, subject) for subject in planned.subjects]
         experiment = replace(experiment, healthy_within_s=CALLER_HEALTHY_WITHIN_S)
         return [Prepared(experiment, replace(settings, app=(), edges=edges), fault)]
     if planned.kind is Stage.GONE:
@@ -99,6 +100,14 @@ def prepare(
     elif planned.targets[0]:  # without a name, it is the node of etcd's leader
         settings = replace(settings, on=NamedNode(planned.targets[0]))
     return [Prepared(_timed(experiment, planned, settings, remaining_s), settings, fault)]
+
+
+def _edge(application: Application, subject: Subject) -> NamedEdge:
+    edge = edge_to(application.services[subject.service].app, application.call(subject).reference)
+    if isinstance(edge.dependency, Address) and is_ip_address(edge.dependency.host):
+        known = tuple(call.reference for call in application.calls if call.caller == subject.service)
+        return replace(edge, observed_with=known)
+    return edge
 
 
 def _without_endpoints(application: Application, service: str, settings: Settings) -> Prepared:

@@ -32,7 +32,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.prove import estimation, health, peak_load, recording, reproducers
-from evenkeel.chaos.prove.dependency_observation import observe_cluster
+from evenkeel.chaos.prove.dependency_observation import observe_cluster, unknown_calls
 from evenkeel.chaos.prove.execution import Executor
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.late_damage import LAST_WATCH_S, LateDamage
@@ -206,6 +206,9 @@ class PlanRun:
         """Return the subjects without a result. `stop_reason` applies to those that the plan still has."""
         left_out = {each.subject: each for each in self.plan.untested}
         pending = [left_out.get(each) or Untested(each, Omission.NOT_MEASURED, stop_reason) for each in self._pending()]
+        if self.observations and (not self.scope.columns or "dependency" in self.scope.columns):
+            declared = self.settings.load_profile().dependencies
+            pending += unknown_calls(self.estimates.application, self.observations, declared)
         earlier = current_results(self.estimates.application, self._earlier)
         failed_before = {subject for subject, result in earlier.items() if result.verdict is FAIL}
         return [

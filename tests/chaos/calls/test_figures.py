@@ -188,3 +188,11 @@ def test_a_fault_that_never_started_has_no_figures() -> None:
 def test_effects_that_have_not_ended_last_as_long_as_the_client() -> None:
     fault = SimpleNamespace(times=replace(TIMES, effects_ended=NEVER))
     assert figures(calls(fails=lambda at: at == 35)).during(fault).failed == 1
+
+
+@pytest.mark.parametrize(("duration_s", "is_hung"), [(0.1, False), (0.6, True)])
+def test_a_call_that_hangs_for_under_a_second_until_the_rollback_is_no_success(
+    duration_s: float, is_hung: bool
+) -> None:
+    during = figures([*calls(), Call("get", 19.95, duration_s)]).during(FROZEN)
+    assert ("failed" in unmeasured(during), during.success_rate < 1) == (is_hung, is_hung)

@@ -1,5 +1,6 @@
 """A failure that a library returns instead of raising it is no success."""
 
+import os
 import subprocess
 from collections.abc import Callable
 
@@ -39,3 +40,29 @@ def test_the_arguments_of_a_failed_process_are_not_shown() -> None:
     with pytest.raises(pytest.fail.Exception, match="CalledProcessError") as failure:
         eventually(lambda: subprocess.run(["false", "-a", "hunter2"], check=True), within_s=2)
     assert "hunter2" not in str(failure.value)
+
+
+@pytest.mark.parametrize(
+    "run",
+    [
+        os.system,
+        subprocess.call,
+        subprocess.getstatusoutput,
+        lambda program: subprocess.run(program, check=False).returncode,
+        lambda program: (program == "true", "a message"),
+        lambda program: 200 if program == "true" else 503,
+    ],
+    ids=["os.system", "call", "getstatusoutput", "returncode", "tuple", "status"],
+)
+def test_a_returned_code_or_flag_is_a_failed_call(chaos: Chaos, run: Callable[[str], object]) -> None:
+    program = "true"
+    with chaos.client(lambda: run(program)) as calls:
+        program = "false"
+        assert not calls.succeeding()
+
+
+def test_a_count_is_no_exit_code_or_status(chaos: Chaos) -> None:
+    counts = iter(["0", "1", "200", "256", "200", "503"])
+    with chaos.client(lambda: int(subprocess.check_output(["echo", next(counts, "7")])), rate=100) as calls:
+        eventually(lambda: calls.succeeded > 6, within_s=30)
+    assert calls.failed == 0

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import AsyncIterator, Callable, Iterator
 from itertools import cycle
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.testing import Chaos, Writes, eventually
 
 pytestmark = pytest.mark.integration(waits=True)
@@ -86,3 +89,14 @@ def test_a_useless_read_back_does_not_show_that_nothing_is_duplicated(chaos: Cha
     writes = written(chaos, str, lambda: result)
     with pytest.raises(pytest.fail.Exception, match="read_back"):
         assert writes.duplicated == []
+
+
+def test_a_fault_can_lose_earlier_writes_but_no_later_ones(chaos: Chaos) -> None:
+    rows: list[int] = []
+    with chaos.writes(rows.append, read_back=lambda: rows[1:-1], rate=200) as writes:
+        eventually(lambda: len(rows) > 3, within_s=5)
+        now = time.monotonic()
+        count = len(rows)
+        eventually(lambda: len(rows) > count + 3, within_s=5)
+    during = writes.during(SimpleNamespace(times=FaultTimes(injected=now, proven=now, effects_ended=now)))
+    assert (during.lost, during.duplicated, writes.lost) == ([rows[0]], [], [rows[0], rows[-1]])

@@ -104,7 +104,8 @@ class _Recorded:
         return Recording(targets=[series.target for series in self._series], samples=samples)
 
 
-def concluded(run: ExperimentRun, caller: Caller, *traffic: Target, **observed: Any) -> Result:
+def concluded(run: ExperimentRun, caller: Caller, *traffic: Target, leak: str = "", **observed: Any) -> Result:
+    run.problems = [leak] if leak else []
     measurement = Measurement(steady_since=-3, connections_reset=12, probed_until=50)
     run.times = FaultTimes(injected=0, injection_finished=0, rollback_started=15, rollback_finished=15)
     measurement.prober = _Recorded(caller)  # type: ignore[assignment]

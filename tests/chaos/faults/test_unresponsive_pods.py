@@ -16,7 +16,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import sustaining
 from evenkeel.kube.clusters.cluster import CommandResult, Node
-from evenkeel.kube.clusters.nodes import access, pod_filter, timer
+from evenkeel.kube.clusters.nodes import access, freezing, pod_filter, timer
 from evenkeel.kube.clusters.nodes.machine import Machine
 from evenkeel.kube.clusters.nodes.shells.shell import Shell
 from evenkeel.testing import Chaos
@@ -209,3 +209,35 @@ def test_the_fault_runs_as_an_experiment(pod: RunningPod, settings: Settings, fa
     result = runner.run(fault, settings)
     assert result.verdict == "pass", result.reason
     assert pod.responds()
+
+
+def test_a_parent_that_stops_with_its_child_continues_although_the_pids_have_wrapped(
+    chaos: Chaos, pod: RunningPod
+) -> None:
+    program = """
+import os, signal, time
+with open("/proc/sys/kernel/ns_last_pid", "w") as last_pid: last_pid.write("5000")
+if not (child := os.fork()): time.sleep(600)
+open("/run/forked", "w")
+while os.waitpid(child, os.WUNTRACED): os.kill(os.getpid(), signal.SIGSTOP)
+"""
+    pod.node.check_output("echo 20000 > /proc/sys/kernel/ns_last_pid")
+    pod.start(f"{sys.executable} -Sc {shlex.quote(program)}")
+    assert soon(lambda: pod.node.run("test -e /run/forked").returncode == 0)
+    with chaos.fault("process-freeze"):
+        pass
+    assert ") T " not in pod.processes()
+
+
+def test_a_thaw_fails_if_a_process_stays_stopped(pod: RunningPod) -> None:
+    pod.start("trap 'kill -STOP $$' CONT; : > /run/trapped; while :; do sleep 600 & wait; done")
+    assert soon(lambda: pod.node.run("test -e /run/trapped").returncode == 0)
+    pod.node.check_output(f"mkdir {timer.STATE_DIR}\n{freezing.freeze_script('test', [pod.cgroup[-64:]])}")
+    assert pod.node.run(freezing.rollback_script("test")).returncode == 1
+
+
+def test_a_call_that_hangs_for_an_empty_block_is_no_success(chaos: Chaos, pod: RunningPod) -> None:
+    with chaos.client(lambda: pod.responds(30), timeout_s=30) as calls, chaos.fault("process-freeze") as freeze:
+        pass
+    with pytest.raises(Failed, match="still waiting"):
+        assert calls.during(freeze).failed == 0

@@ -186,3 +186,19 @@ def test_a_udp_exchange_is_a_dependency_too() -> None:
     [edge] = observe(f"udp      17 28 {request} src={DB} dst={WEB} sport=5432 dport=40000 mark=0 use=1\n").edges
     assert (edge.source, edge.target) == WEB_ON_DB
     assert "UDP port 5432" in edge.evidence
+
+
+@pytest.mark.parametrize(
+    "line", ["", entry(NODE, WEB, 8080), entry(WEB, "203.0.113.9", 443)], ids=["empty", "kubelet", "egress"]
+)
+def test_workloads_are_unobserved_if_traffic_between_pods_bypasses_the_table(line: str) -> None:
+    assert observe(line).unobserved == ("Deployment shop/db", "Deployment shop/web")
+
+
+def test_a_probe_in_the_table_shows_that_a_workload_without_connections_calls_nothing() -> None:
+    client = pod("web", WEB, **{"app.kubernetes.io/managed-by": "evenkeel"})
+    assert observe(entry(WEB, DB), web=client).unobserved == ()
+
+
+def test_nothing_is_observed_in_vain_without_access_to_the_nodes() -> None:
+    assert observe_dependencies(snapshot(*pod("web", WEB))).unobserved == ()

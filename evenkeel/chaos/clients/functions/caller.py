@@ -17,6 +17,7 @@ from typing import Any
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.timing.waiting import SIGNAL_POLL_S
+from evenkeel.chaos.clients.functions.exit_codes import StartedProcesses
 
 MAX_THREADS = 100  # of one caller
 MAX_ERROR_LENGTH = 300
@@ -46,12 +47,14 @@ def is_unfinished(value: object) -> bool:
     return isinstance(value, GeneratorType | AsyncGeneratorType | map | filter | partial) or inspect.isroutine(value)
 
 
-def failure_in(value: object) -> str:
-    """Return the failure that a returned HTTP response, process or exception reports, or an empty string."""
+def _failure_in(value: object) -> str:
+    """Return the failure that a returned HTTP response, process, exception or tuple reports, or an empty string."""
     if isinstance(value, BaseException):
         return describe(value)
+    if isinstance(value, tuple) and value and value[0] is False:  # the rest may be data, and so is not shown
+        return "(False, ...)"
     if isinstance(value, list | tuple):
-        return next(filter(None, map(failure_in, value)), "")
+        return next(filter(None, map(_failure_in, value)), "")
     if isinstance(code := getattr(value, "returncode", None), int) and code:
         return f"exit code {code}"
     if hasattr(value, "headers"):
@@ -103,6 +106,11 @@ class Attempt:
         self._done = threading.Event()
         self._task: asyncio.Task[None] | None = None
         self._abandoned = False
+        self._processes = StartedProcesses()
+
+    def returned_failure(self) -> str:
+        """Return the failure that `value` reports, or an empty string."""
+        return _failure_in(self.value) or self._processes.failure_in(self.value)
 
     def ends_by(self, deadline: float) -> bool:
         """Wait until the call ends or the monotonic clock reaches `deadline`. Return whether it ended in time."""
@@ -112,6 +120,7 @@ class Attempt:
 
     def _run(self) -> None:
         try:
+            self._processes.record()
             self.value = self._function()
             if inspect.isawaitable(self.value):
                 asyncio.run_coroutine_threadsafe(self._await(self.value), _shared_loop.get()).result()

@@ -9,12 +9,14 @@ from collections.abc import Callable
 from contextlib import closing
 from functools import partial
 
-from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, failure_in, is_unfinished
+from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, is_unfinished
 from evenkeel.chaos.clients.traffic.outages import RESOLUTION_S
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.poll_history import NEVER
 
 TICK_S = 0.05
+GOOD_STATUSES = range(200, 205)
+BAD_STATUSES = range(400, 600)
 
 
 class Schedule:
@@ -51,6 +53,7 @@ class Schedule:
         self._in_flight: tuple[float, ...] = ()
         self._stalls: list[tuple[float, float]] = []
         self._problem = ""
+        self._returns_statuses: bool | None = None  # None until a call has succeeded
         self._last_tick = self._end = NEVER
 
     def start(self) -> None:
@@ -106,13 +109,23 @@ class Schedule:
                 return
         if attempt.ends_by(deadline):
             self.last_exception = attempt.error
-            call = Call(self.name, start, attempt.ended - start, self._judge(attempt))
+            call = Call(
+                self.name, start, attempt.ended - start, self._judge(attempt) or self._bad_status(attempt.value)
+            )
         else:
             self._caller.close()
             call = Call(self.name, start, self.timeout_s, f"no response within {self.timeout_s:g} s")
         with self._lock:
             self._calls.append(call)
             self._in_flight = ()
+
+    def _bad_status(self, value: object) -> str:
+        """A number is an HTTP status, and no count or id, if every success so far has returned one."""
+        number = value if isinstance(value, int) else 0
+        if self._returns_statuses and number in BAD_STATUSES:
+            return f"status {number}"
+        self._returns_statuses = self._returns_statuses is not False and number in GOOD_STATUSES
+        return ""
 
     def _tick(self) -> float:
         """Record that this thread runs, and return the time."""
@@ -133,4 +146,4 @@ def error_of(attempt: Attempt) -> str:
     value = attempt.value
     if is_unfinished(value):
         raise TypeError(f"it returns a {type(value).__name__}, which has no outcome yet; finish it within the function")
-    return "returned False" if value is False else failure_in(value)
+    return "returned False" if value is False else attempt.returned_failure()

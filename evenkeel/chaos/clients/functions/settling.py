@@ -10,7 +10,7 @@ from contextlib import closing
 from typing import NamedTuple
 
 from evenkeel.base.timing.waiting import map_in_threads
-from evenkeel.chaos.clients.functions.caller import Caller, describe, failure_in, is_unfinished
+from evenkeel.chaos.clients.functions.caller import Caller, describe, is_unfinished
 
 Check = Callable[[], object]
 
@@ -74,7 +74,7 @@ def _evaluate(check: Check, timeout_s: float, deadline: float) -> bool | str:
     if attempt.value is None and getattr(check, "__name__", "") == "<lambda>":  # as `lambda: cache.get(key)` does
         return "a lambda returns None, which may mean that something is missing; let it return True or False"
     try:
-        return attempt.value is None or (not failure_in(attempt.value) and bool(attempt.value))
+        return attempt.value is None or (not attempt.returned_failure() and bool(attempt.value))
     except Exception as error:  # an array has no truth value
         return describe(error)
 

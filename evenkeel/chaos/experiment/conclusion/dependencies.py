@@ -46,7 +46,7 @@ def add_outcomes(run: ExperimentRun, measurement: Measurement, result: Result) -
     except (OSError, SamplesError):  # the verdict says so; a part of the probes must not stand for all
         recordings = []
     observations = measurement.edge_observations or [
-        EdgeObservation(hit_packets=run.injection.after.get(evidence_name(edge), 0), leak=ENDED_EARLY) for edge in edges
+        EdgeObservation(hit_packets=run.injection.after.get(evidence_name(edge), 0)) for edge in edges
     ]
     hit = [edge for edge, observation in zip(edges, observations, strict=True) if observation.hit_packets]
     disturbed = [
@@ -135,9 +135,10 @@ def _outcome(
     response, evidence = caller_behavior.response(series, periods, starved=starved)
     unsent = {probe.name for probe in measurement.profile_probes.inside if probe.application == outcome.caller}
     unsent -= {each.target.name for each in series}
-    if response.strength is Strength.SOFT and (observation.leak or unsent):
+    doubt = next(iter(run.problems), "" if lasted and measurement.edge_observations else ENDED_EARLY)
+    if response.strength is Strength.SOFT and (doubt or unsent):
         response = Response.UNKNOWN
-        evidence = f"no request failed, but {observation.leak or 'not every probe was sent'}"
+        evidence = f"no request failed, but {doubt or 'not every probe was sent'}"
     recovers, detail = _recovery(run, measurement, observation, series, response)
     remedies = [SET_TIMEOUT] if response is Response.HANGS else []
     if recovers is Recovery.NO:

@@ -1,4 +1,4 @@
-"""The further steps of a fault on edges: check that it was complete, reset its connections, and watch for new ones.
+"""The further steps of a fault on edges: reset its connections, and watch for new ones.
 
 TCP survives a short loss of packets, so only a reset shows whether a client connects again.
 """
@@ -10,11 +10,10 @@ from collections.abc import Iterator, Mapping
 from evenkeel.base import progress
 from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.context.edges import Address, EdgeObservation, ResolvedEdge, ServiceName
+from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.network import edge_filters, edge_resolution
-from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.kube.clusters.nodes.pod_filter import Connection, PodState
 
@@ -75,36 +74,10 @@ def _observe(run: ExperimentRun, number: int, before: States, after: States) -> 
     survivors = _sockets(edge, before, established=True) & _sockets(edge, after, established=True)
     return EdgeObservation(
         hit_packets=edge_filters.hit_packets(before, number),
-        leak=_leak(run, number, after),
         surviving_connections=len(survivors) if blocked else 0,
         earlier_sockets=_sockets(edge, after),
         reconnected=not blocked or any(state.connection_attempts.get(number) for state in after.values()),
     )
-
-
-def _leak(run: ExperimentRun, number: int, states: States) -> str:
-    """Return how some of the edge's traffic may have escaped the filters, or an empty string."""
-    edge = run.victim.edges[number]
-    try:
-        for pod in edge_resolution.caller_pods(run.context, edge.caller):
-            if pod.uid not in states or number not in states[pod.uid].hit_packets:
-                return f"pod {pod.name} had no filter at the end of the fault, because it or its network is new"
-        if isinstance(edge.dependency, ServiceName):
-            added = edge_resolution.service_destinations(run.context, edge.dependency) - set(edge.destinations)
-            return f"{edge.dependency} got a new endpoint during the fault" if added else ""
-    except NoVictimError as error:
-        return str(error)
-    return _other_address(edge, edge.dependency, states)
-
-
-def _other_address(edge: ResolvedEdge, dependency: Address, states: States) -> str:
-    """A name may have other addresses for the caller than it had for the node."""
-    if edge_resolution.is_ip_address(dependency.host):
-        return ""
-    for _, connection in _connections(edge, states):
-        if connection.peer.port == dependency.port and connection.peer not in edge.destinations:
-            return f"the caller also used {connection.peer.address}, which may be another address of {dependency}"
-    return ""
 
 
 def _connections(edge: ResolvedEdge, states: States) -> Iterator[tuple[str, Connection]]:

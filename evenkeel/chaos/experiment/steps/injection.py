@@ -18,6 +18,7 @@ from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.preflight import Refusal, RefusedError
+from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 
 logger = logging.getLogger("evenkeel.experiments")
@@ -77,12 +78,22 @@ def prepare(run: ExperimentRun) -> None:
     for service in run.injection.blast_radius:
         progress.report(f"accepted outage: {service}")
     if (rollback := fault.rollback(run.context, victim)) is not None:
+        _require_own_rollback(run, rollback)
         run.injection.journal_entry = run.active_session.journal.record(fault.id, rollback)
     context = run.context.with_guard(run.active_session.guard.check, run.monitor.change)
     if fault.requirements.setup is not None:
         fault.requirements.setup(context, victim)
     if fault.requirements.capabilities and victim.nodes:
         context.cluster.connect_nodes(victim.nodes)  # before the baseline, so that no pod has to start within the fault
+
+
+def _require_own_rollback(run: ExperimentRun, rollback: Rollback) -> None:
+    """Two faults with the same rollback share their rules, qdisc or timer, so either would replace or end the other."""
+    pending = [entry.rollback for entry in run.active_session.journal.pending()]
+    is_shared = any((other.action, other.args) == (rollback.action, rollback.args) for other in pending)
+    if is_shared and run.is_nested and run.fault.persistence:
+        observed = "its rollback would also end the fault of another block"
+        raise RefusedError([Refusal(str(run.victim), observed, "end that block first, or choose another target")])
 
 
 def recheck(run: ExperimentRun) -> None:

@@ -5,12 +5,14 @@ from __future__ import annotations
 import logging
 import time
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 
 from evenkeel.base import progress
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients import access
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.experiment.steps.injection import refresh_evidence
 from evenkeel.chaos.faults.experiment import Experiment
@@ -194,6 +196,27 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
             break
     problems = problems or ["probes still fail"]
     return f"timed out after {timeout_s:.0f} s waiting for a healthy cluster: {'; '.join(problems)}"
+
+
+def note_ended_effects(runs: Sequence[ExperimentRun]) -> None:
+    """Record which finished inner faults have no effect any more, so that later failures are not charged to them."""
+    for run in runs:
+        if run.times.healthy < NEVER == run.times.effects_ended and not run.is_ending_early:
+            with suppress(ClusterError):  # the enclosing block ends them at the latest
+                if all(_has_settled(run, run.context.about(app)) for app in run.context.all_applications):
+                    run.times.effects_ended = run.clock.now()
+
+
+def _has_settled(run: ExperimentRun, context: ExperimentContext) -> bool:
+    """Return whether the application has all its pods, and each is Ready unless only another fault has hit it."""
+    workload = context.workload()
+    pods = context.app_pods(workload.spec.selector)
+    unready = [pod for pod in pods if not pod.ready]
+    if any(footprint.includes(pod) for pod in unready for footprint in run.injection.footprints):
+        return False
+    if sum(not pod.metadata.deletion_timestamp for pod in pods) < desired_replicas(workload):
+        return False
+    return all(map(context.is_lost_to_others, unready)) if unready else not is_rolling_out(workload)
 
 
 def _await_shutdowns(run: ExperimentRun) -> None:

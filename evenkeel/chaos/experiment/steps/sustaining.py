@@ -1,4 +1,4 @@
-"""Keeps a fault in place for as long as its block lasts, and keeps the block from passing if the fault ends sooner."""
+"""Keeps a fault in place for as long as its block lasts, and keeps the block from passing if it ends or leaks."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.faults.fault import Persistence
+from evenkeel.chaos.faults.fault import EscapeWatch, Persistence
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.nodes import timer
@@ -19,6 +19,7 @@ RENEW_INTERVAL_S = timer.ROLLBACK_TIMEOUT_S / 6  # so that a few renewals may fa
 ABSENCE_S = 1.0  # one reading can mislead: a frozen process runs for a moment when it is killed
 READ_TIMEOUT_S = 10.0
 POLL_S = 0.2
+ESCAPE_POLL_S = 1.0
 
 
 class Sustainer:
@@ -31,14 +32,19 @@ class Sustainer:
         self._run = run
         self._closed = threading.Event()
         self._threads: list[threading.Thread] = []
+        self._escapes: EscapeWatch | None = None
 
     def start(self) -> None:
         """Begin to renew and check in the background."""
+        run = self._run
         self._in_thread(self._sustain)
+        if run.fault.persistence and run.fault.persistence.escapes:
+            escapes = self._escapes = run.fault.persistence.escapes(run.context, run.victim)
+            self._in_thread(lambda: self._watch(escapes))
 
     def confirm(self) -> None:
         """Check for the last time, before the rollback. A stop condition ends the wait for the result."""
-        thread = self._in_thread(lambda: self._check(final=True))
+        thread = self._in_thread(self._confirm)
         while thread.is_alive() and self._run.monitor.trigger is None:
             thread.join(POLL_S)
 
@@ -65,6 +71,52 @@ class Sustainer:
             except Exception as error:  # if a timer fires because of this, a check finds the fault gone
                 logger.info("the timers of %s were not renewed: %s", run.id, error)
             self._check(final=False)
+
+    def _watch(self, escapes: EscapeWatch) -> None:
+        while not (self._closed.wait(ESCAPE_POLL_S) or self._is_over()):
+            try:
+                escapes.poll()
+            except Exception as error:  # any request can fail in a disrupted cluster; the last poll must succeed
+                logger.info("what escapes %s could not be read: %s", self._run.id, error)
+
+    def _confirm(self) -> None:
+        run = self._run
+        self._check(final=True)
+        problem = ""
+        for _ in attempts(READ_TIMEOUT_S, POLL_S):
+            if run.times.proven == NEVER or run.problems or run.cut_short or self._is_over():
+                return
+            try:
+                problem = self._escape() or self._await_effect()
+                break
+            except Exception as error:  # any request can fail in a disrupted cluster
+                problem = f"is not known to have been complete: {error}"
+        if problem:
+            run.problems.append(f"the fault on {run.victim} {problem}")
+
+    def _escape(self) -> str:
+        if self._escapes is None:
+            return ""
+        self._escapes.poll()
+        escaped = self._escapes.describe()
+        return escaped and f"was not in place for {escaped}"
+
+    def _await_effect(self) -> str:
+        """Withdraw the proof of a fault that has had no effect within its `verify_timeout_s`, and return why."""
+        run, fault = self._run, self._run.fault
+        if fault.persistence is None or fault.persistence.why_no_effect is None:
+            return ""
+        deadline = run.times.injection_finished + fault.timing.verify_timeout_s
+        while True:
+            evidence = fault.evidence(run.context, run.victim)
+            if self._is_over():
+                return ""
+            run.injection.after = evidence
+            if not (reason := fault.persistence.why_no_effect(run.victim, evidence)):
+                return ""
+            if run.clock.now() >= deadline or self._closed.wait(POLL_S):
+                run.times.proven = NEVER
+                return reason
 
     def _check(self, *, final: bool) -> None:
         run = self._run

@@ -36,8 +36,7 @@ class DependencyDelay(Fault):
         return edge_filters.evidence(context, victim)
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether any edge was hit. The outcome of one that was not is unknown."""
-        return any(after.values())
+        return bool(after[edge_filters.FILTERED_PODS])
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         return edge_filters.removal(context, victim)

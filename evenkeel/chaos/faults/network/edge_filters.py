@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import secrets
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
+from functools import partial
 
 from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT
@@ -13,6 +15,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Persistence, Timing
 from evenkeel.chaos.faults.network import edge_resolution
+from evenkeel.chaos.faults.network.edge_escapes import EdgeEscapes
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -24,6 +27,7 @@ from evenkeel.kube.clusters.nodes import pod_filter
 from evenkeel.kube.clusters.nodes.pod_filter import Destination, Groups, PodState
 
 TIMER_NAME = "edge"
+FILTERED_PODS = "pods with a filter"
 
 
 def why_not_applicable(context: ExperimentContext) -> str:
@@ -46,7 +50,22 @@ def are_filtered(context: ExperimentContext, victim: Victim) -> bool:
     return all(state.hit_packets for state in read_states(context, victim).values())
 
 
-PERSISTENCE = Persistence(are_filtered)
+def read_states(context: ExperimentContext, victim: Victim) -> dict[str, PodState]:
+    """Return the counters and sockets of the callers' pods, by UID. Raises `ClusterError`."""
+    states: dict[str, PodState] = {}
+    for node, pods in _groups_by_node(victim).items():
+        states |= pod_filter.parse_states(shell(context.cluster, node, pod_filter.state_script(pods, victim.tag)))
+    return states
+
+
+def why_no_effect(victim: Victim, after: Evidence) -> str:
+    """Return a reason unless any edge was hit. The outcome of one that was not is unknown."""
+    if any(after[evidence_name(edge)] for edge in victim.edges):
+        return ""
+    return "has hit no packet: send a request that makes the caller use the dependency while the fault is in place"
+
+
+PERSISTENCE = Persistence(are_filtered, escapes=partial(EdgeEscapes, read_states), why_no_effect=why_no_effect)
 REQUIREMENTS = Requirements(
     capabilities={Capability.NODE_EXEC},
     # A dependency may be in any namespace.
@@ -74,7 +93,9 @@ def select(context: ExperimentContext, impairment: Impairment) -> Victim:
     nodes = tuple(sorted({pod.node for pod in pods.values()}))
     require_tools(context, nodes)
     kind = "Edge" if len(edges) == 1 else "Edges"
-    return Victim(kind, ", ".join(map(str, edges)), nodes=nodes, uids=tuple(pods), edges=edges)
+    return Victim(
+        kind, ", ".join(map(str, edges)), nodes=nodes, uids=tuple(pods), edges=edges, tag=secrets.token_hex(4)
+    )
 
 
 def require_tools(context: ExperimentContext, nodes: Sequence[str]) -> None:
@@ -87,28 +108,21 @@ def require_tools(context: ExperimentContext, nodes: Sequence[str]) -> None:
             )
 
 
-def inject(context: ExperimentContext, victim: Victim, script: Callable[[Mapping[str, Groups]], str]) -> None:
+def inject(context: ExperimentContext, victim: Victim, script: Callable[[Mapping[str, Groups], str], str]) -> None:
     """Install the filter that `script` returns on each node, after starting the node's own rollback timer.
 
     Raises:
         ClusterError: A pod is gone, or a node refused the rules.
     """
     for node, pods in _groups_by_node(victim).items():
-        context.cluster.change_node(node, TIMER_NAME, script(pods), pod_filter.rollback_script(pods))
+        rollback_script = pod_filter.rollback_script(pods, victim.tag)
+        context.cluster.change_node(node, TIMER_NAME + victim.tag, script(pods, victim.tag), rollback_script)
 
 
 def reset_connections(context: ExperimentContext, victim: Victim) -> None:
     """Refuse instead of dropping, and reset the established connections. Raises `ClusterError`."""
     for node, pods in _groups_by_node(victim).items():
-        shell(context.cluster, node, pod_filter.reset_script(pods))
-
-
-def read_states(context: ExperimentContext, victim: Victim) -> dict[str, PodState]:
-    """Return the counters and sockets of the callers' pods, by UID. Raises `ClusterError`."""
-    states: dict[str, PodState] = {}
-    for node, pods in _groups_by_node(victim).items():
-        states |= pod_filter.parse_states(shell(context.cluster, node, pod_filter.state_script(pods)))
-    return states
+        shell(context.cluster, node, pod_filter.reset_script(pods, victim.tag))
 
 
 def hit_packets(states: Mapping[str, PodState], number: int) -> int:
@@ -117,9 +131,10 @@ def hit_packets(states: Mapping[str, PodState], number: int) -> int:
 
 
 def evidence(context: ExperimentContext, victim: Victim) -> Evidence:
-    """Return the number of packets that were hit on each edge. Raises `ClusterError`."""
+    """Return the numbers of filtered pods, and of the packets that were hit on each edge. Raises `ClusterError`."""
     states = read_states(context, victim)
-    return {evidence_name(edge): hit_packets(states, number) for number, edge in enumerate(victim.edges)}
+    hits = {evidence_name(edge): hit_packets(states, number) for number, edge in enumerate(victim.edges)}
+    return {FILTERED_PODS: sum(bool(state.hit_packets) for state in states.values()), **hits}
 
 
 def evidence_name(edge: ResolvedEdge) -> str:
@@ -131,15 +146,15 @@ def removal(context: ExperimentContext, victim: Victim) -> Rollback:
     """Return the rollback that removes the filters."""
     pods = {node: list(groups) for node, groups in _groups_by_node(victim).items()}
     text = f"remove the packet filters from the pods of {', '.join(sorted({str(e.caller) for e in victim.edges}))}"
-    return rollback(remove_filters, text, context.cluster, {"pods": pods})
+    return rollback(remove_filters, text, context.cluster, {"pods": pods, "tag": victim.tag})
 
 
 @rollback_action("remove-edge-filters")
-def remove_filters(cluster: Cluster, pods: Mapping[str, Sequence[str]]) -> None:
+def remove_filters(cluster: Cluster, pods: Mapping[str, Sequence[str]], tag: str = "") -> None:
     """Remove the filters from the pods with these UIDs, by node. A node that fails does not hold up the others."""
     with ExitStack() as stack:
         for node, uids in pods.items():
-            stack.callback(cluster.restore_node, node, TIMER_NAME, pod_filter.rollback_script(uids))
+            stack.callback(cluster.restore_node, node, TIMER_NAME + tag, pod_filter.rollback_script(uids, tag))
 
 
 def _groups_by_node(victim: Victim) -> dict[str, dict[str, dict[int, Sequence[Destination]]]]:

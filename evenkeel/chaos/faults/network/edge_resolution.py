@@ -34,7 +34,9 @@ def resolve(context: ExperimentContext, edge: NamedEdge, impairment: Impairment)
         addresses = _host_addresses(context, edge.dependency, pods[0].node)
         destinations = {Destination(each, edge.dependency.port, name) for each in addresses for name in PROTOCOLS}
     digest = workload_digest(application.workload(context.rest, edge.caller).spec.template.spec)
-    return ResolvedEdge(edge.caller, edge.dependency, impairment, pods, tuple(sorted(destinations)), digest)
+    return ResolvedEdge(
+        edge.caller, edge.dependency, impairment, pods, tuple(sorted(destinations)), digest, edge.observed_with
+    )
 
 
 def caller_pods(context: ExperimentContext, caller: application.Application) -> tuple[CallerPod, ...]:

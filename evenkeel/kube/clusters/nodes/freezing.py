@@ -16,6 +16,7 @@ from collections.abc import Sequence
 from evenkeel.kube.clusters.nodes.timer import STATE_DIR
 
 MAX_SEARCHES = 50
+MAX_THAWS = 5
 
 # `inspect PID` sets $started, and $states to one letter for each thread. Source: proc_pid_stat(5).
 _INSPECT = """\
@@ -36,6 +37,9 @@ def freeze_script(name: str, container_ids: Sequence[str]) -> str:
 
     Processes may fork meanwhile, so it ends only after two searches in a row have found nothing to stop. It spares the
     runtime's own processes, without which a container can't be killed: CRI-O's monitor, and runc as it starts a probe.
+
+    A search records all processes before it stops any. A parent such as `su` stops itself when it finds its child
+    stopped, and would then look like a process that somebody else has stopped, which the rollback leaves alone.
     """
     patterns = " ".join(f"-e {shlex.quote(each)}" for each in container_ids)
     return f"""\
@@ -46,7 +50,7 @@ done
 : >> "$record"
 quiet=0
 for search in $(seq {MAX_SEARCHES}); do
-  quiet=$((quiet + 1))
+  quiet=$((quiet + 1)) found=
   for pid in $(grep -lsF {patterns} /proc/[0-9]*/cgroup | cut -d/ -f3 | sort -n); do
     grep -qs -e crio-conmon- -e '^runc:\\[' /proc/$pid/cgroup /proc/$pid/comm && continue
     inspect $pid
@@ -59,8 +63,9 @@ for search in $(seq {MAX_SEARCHES}); do
     quiet=0
     grep -qsF {patterns} /proc/$pid/cgroup || continue
     echo "$pid $started" >> "$record" || exit
-    kill -STOP $pid 2> /dev/null
+    found="$found $pid"
   done
+  [ -z "$found" ] || kill -STOP $found 2> /dev/null
   [ $quiet -lt 2 ] || exit 0
 done
 echo "the processes do not stay stopped" >&2
@@ -80,15 +85,26 @@ done
 
 
 def rollback_script(name: str) -> str:
-    """Return the script that lets the frozen processes continue, if any are left.
+    """Return the script that lets the frozen processes continue, and fails if one of them stays stopped.
 
-    Higher PIDs come first, so that a parent does not find its children stopped.
+    Higher PIDs come first, so that a parent does not find its children stopped. PIDs wrap around, so one may do so
+    anyway, and stop itself. It then gets the signal again.
     """
     return f"""\
-{_INSPECT}sort -rn {_record(name)} 2> /dev/null | while read -r pid since; do
-  inspect $pid
-  if [ "$started" = "$since" ]; then kill -CONT $pid || [ ! -e /proc/$pid ] || exit 1; fi
-done"""
+{_INSPECT}recorded() {{
+  sort -rn {_record(name)} 2> /dev/null | while read -r pid since; do
+    inspect $pid
+    if [ "$started" = "$since" ]; then case $states in $1) echo $pid ;; esac; fi
+  done
+}}
+left=$(recorded '?*')
+for attempt in $(seq {MAX_THAWS}); do
+  [ -n "$left" ] || break
+  kill -CONT $left 2> /dev/null
+  sleep 0.1
+  left=$(recorded '*T*')
+done
+[ -z "$left" ] || {{ echo "these processes are still stopped after SIGCONT:" $left >&2; false; }}"""
 
 
 def _record(name: str) -> str:

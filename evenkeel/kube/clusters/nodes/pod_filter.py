@@ -3,6 +3,8 @@
 There the rules see no other pod's traffic, survive a restart of a container, and depend on neither the network plugin
 nor the mode of kube-proxy. They are stateless, so they also hit established connections. They run after the pod's NAT
 rules, so they hit what a mesh sidecar sends, and the sidecar's timeouts and retries take part.
+
+A `tag` names the table of one fault, so that several faults can filter the same pod.
 """
 
 from __future__ import annotations
@@ -71,9 +73,10 @@ class PodState(msgspec.Struct, frozen=True):
     hit_packets: dict[int, int]  # that open a connection or carry data
     connection_attempts: dict[int, int]  # since the rules reject connections
     connections: list[Connection]
+    responders: frozenset[Destination]  # the servers whose packets have reached the pod despite all filters
 
 
-def block_script(pods: Mapping[str, Groups]) -> str:
+def block_script(pods: Mapping[str, Groups], tag: str) -> str:
     """Return the script that silently drops the traffic of these pods, by UID, to and from their destinations.
 
     Of UDP only the responses are dropped, because a sender gets an error for a datagram that its own filter drops.
@@ -90,11 +93,11 @@ def block_script(pods: Mapping[str, Groups]) -> str:
             for action in (f"tcp flags & psh != 0 counter name hit{number}", "drop")  # a watch only receives
         ]
         chains += nft_chain("responses", "input priority -10", ['iifname "lo" accept', *responses])
-        scripts[uid] = _table_script(groups, chains)
+        scripts[uid] = _table_script(groups, chains, tag)
     return _in_pods(scripts, required=True)
 
 
-def delay_script(pods: Mapping[str, Groups]) -> str:
+def delay_script(pods: Mapping[str, Groups], tag: str) -> str:
     """Return the script that holds back, for at least `HOLD_MS`, the TCP data that these pods send to destinations.
 
     The rules drop a segment for that long, and TCP sends it again. This needs no netem, which many kernels lack.
@@ -111,11 +114,11 @@ def delay_script(pods: Mapping[str, Groups]) -> str:
             first = f"add @seen {{ {segment} }} add @held {{ {segment} }} counter name hit{number}"
             rules = [f"tcp flags & psh != 0 {segment} != @seen {first}", f"tcp flags & psh != 0 {segment} @held drop"]
             chains += _chain(f"group{number}", rules)
-        scripts[uid] = _table_script(groups, chains)
+        scripts[uid] = _table_script(groups, chains, tag)
     return _in_pods(scripts, required=True)
 
 
-def reset_script(pods: Mapping[str, Groups]) -> str:
+def reset_script(pods: Mapping[str, Groups], tag: str) -> str:
     """Return the script that turns a block into a refusal, and resets the pods' connections to their destinations.
 
     `ss --kill` needs CONFIG_INET_DIAG_DESTROY. Without it, only a connection that sends something is reset.
@@ -126,8 +129,8 @@ def reset_script(pods: Mapping[str, Groups]) -> str:
         for number in groups:
             attempts = [f"{match} counter name new{number}" for match in ("tcp flags & syn != 0", "meta l4proto udp")]
             rules = [*_counting_rules(number), *attempts, "meta l4proto tcp reject with tcp reset"]
-            commands += [f"flush chain {NFT_TABLE} group{number}"]
-            commands += [f"add rule {NFT_TABLE} group{number} {rule}" for rule in rules]
+            commands += [f"flush chain {_edge_table(tag)} group{number}"]
+            commands += [f"add rule {_edge_table(tag)} group{number} {rule}" for rule in rules]
         peers = {_socket_address(each) for group in groups.values() for each in group if each.protocol == "tcp"}
         selected = " or ".join(f"dst {peer}" for peer in sorted(peers))
         kill = f"; $enter ss --kill -tn '{selected}' > /dev/null 2>&1" if peers else ""
@@ -158,7 +161,7 @@ def parse_dropped(output: str) -> dict[str, int]:
 
 def reconnect_script(uid: str) -> str:
     """Return the script that undoes `cut_off_script`."""
-    return rollback_script([uid], _cut_off_table(uid))
+    return _removal_script([uid], _cut_off_table(uid))
 
 
 def in_pod_script(uid: str, script: str) -> str:
@@ -166,11 +169,13 @@ def in_pod_script(uid: str, script: str) -> str:
     return _in_pods({uid: f"$enter sh -c {shlex.quote(script)}"}, required=False)
 
 
-def rollback_script(uids: Iterable[str], table: str = NFT_TABLE) -> str:
-    """Return the script that removes the rules of these pods, if there are any.
+def rollback_script(uids: Iterable[str], tag: str) -> str:
+    """Return the script that removes one fault's block or delay from these pods, if they have it."""
+    return _removal_script(uids, _edge_table(tag))
 
-    A pod's namespace can outlive all its processes, so the namespaces that the runtime keeps are searched too.
-    """
+
+def _removal_script(uids: Iterable[str], table: str) -> str:
+    """A pod's namespace can outlive all its processes, so the namespaces that the runtime keeps are searched too."""
     return f"""\
 {_FIND_NAMESPACE}status=0
 for path in $(for uid in {" ".join(map(checked_uid, uids))}; do pod_namespace $uid || ls -d /run/netns/*; done 2>&-); do
@@ -181,13 +186,14 @@ done
 [ $status = 0 ]"""
 
 
-def state_script(pods: Mapping[str, Groups]) -> str:
+def state_script(pods: Mapping[str, Groups], tag: str) -> str:
     """Return the script that prints what `parse_states` reads."""
     scripts = {}
     for uid, groups in pods.items():
         ports = sorted({each.port for group in groups.values() for each in group})
         selected = " or ".join(f"dport = :{port}" for port in ports)
-        scripts[uid] = f"echo 'pod {uid}'; $enter nft list table {NFT_TABLE} 2> /dev/null; $enter ss -tan '{selected}'"
+        listing = f"nft -n list table {_edge_table(tag)} 2> /dev/null"
+        scripts[uid] = f"echo 'pod {uid}'; $enter {listing}; $enter ss -tan '{selected}'"
     return _in_pods(scripts, required=False)
 
 
@@ -203,7 +209,12 @@ def parse_states(output: str) -> dict[str, PodState]:
             Connection(int(local_port), Destination(_unmapped(address), int(port)), state == "ESTAB")
             for state, local_port, address, port in sockets
         ]
-        states[uid] = PodState(counters["hit"], counters["new"], connections)
+        responders = frozenset(
+            Destination(address, int(port), protocol)
+            for protocol, elements in re.findall(r"set responders_(tcp|udp)_\w+ \{([^}]*)", text)
+            for address, port in re.findall(r"([0-9a-f:.]+) \. (\d+)", elements)
+        )
+        states[uid] = PodState(counters["hit"], counters["new"], connections, responders)
     return states
 
 
@@ -231,7 +242,7 @@ def _chain(name: str, rules: Sequence[str]) -> str:
     return f"  chain {name} {{\n" + "".join(f"    {rule}\n" for rule in rules) + "  }\n"
 
 
-def _table_script(groups: Groups, chains: str) -> str:
+def _table_script(groups: Groups, chains: str, tag: str) -> str:
     content = ""
     for number, destinations in groups.items():
         content += f"  counter hit{number} {{ }}\n  counter new{number} {{ }}\n"
@@ -243,7 +254,27 @@ def _table_script(groups: Groups, chains: str) -> str:
     jumps = [f"{match} jump group{number}" for number in groups for match in _matches(number, "d")]
     # Resets pass, so that the destination frees the connections that the pod gives up.
     requests = nft_chain("requests", "output priority 100", ["tcp flags & rst != 0 accept", *jumps])
-    return f"$enter {nft_table_script(NFT_TABLE, content + chains + requests)}"
+    return f"$enter {nft_table_script(_edge_table(tag), content + chains + requests + _responder_log(groups))}"
+
+
+def _responder_log(groups: Groups) -> str:
+    """Return the sets and the chain that record who accepts a connection, or sends from one of the groups' ports."""
+    ports = ", ".join(sorted({str(destination.port) for group in groups.values() for destination in group}))
+    sets = ""
+    rules = ['iifname "lo" accept', "tcp flags & rst != 0 accept"]
+    for version, family in _FAMILIES.items():
+        for protocol in ("tcp", "udp"):
+            name = f"responders_{protocol}_{family}"
+            sets += f"  set {name} {{ type ipv{version}_addr . inet_service; flags dynamic; size 65535; }}\n"
+            record = f"add @{name} {{ {family} saddr . {protocol} sport }}"
+            rules.append(f"{protocol} sport {{ {ports} }} {record}")
+            if protocol == "tcp":
+                rules.append(f"tcp flags & (syn | ack) == syn | ack {record}")
+    return sets + nft_chain("responders", "input priority 10", rules)  # after the drops of every fault
+
+
+def _edge_table(tag: str) -> str:
+    return NFT_TABLE + (tag and checked_uid(tag))
 
 
 def _in_pods(scripts: Mapping[str, str], *, required: bool) -> str:

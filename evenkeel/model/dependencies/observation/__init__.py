@@ -42,7 +42,10 @@ def observe_dependencies(
             detections.extend(_from_prometheus(snapshot, inventory, prometheus))
     except PrometheusError as error:
         detections.append(Gap(PROMETHEUS_UNREADABLE, str(error)))
+    unobserved: set[str] = set()
     if samples is not None:
+        in_metrics = {edge.source for edge in detections if isinstance(edge, Edge)}
+        unobserved = connections.unobserved(inventory, samples) - in_metrics
         detections += connections.detect(inventory, samples)
     foreign = {each.reference for each in inventory.components if any(namespaces) and each.namespace not in namespaces}
     edges: dict[tuple[str, str], Edge] = {}
@@ -51,7 +54,7 @@ def observe_dependencies(
             edges.setdefault((edge.source, edge.target), edge)
     gaps = [gap for gap in detections if isinstance(gap, Gap) and gap.subject not in foreign]
     gaps = [gap for gap in gaps if samples is None or gap.problem != NO_METRICS]  # most clusters have no service mesh
-    return Observations([edges[ends] for ends in sorted(edges)], gap_sentences(gaps))
+    return Observations([edges[ends] for ends in sorted(edges)], gap_sentences(gaps), tuple(sorted(unobserved)))
 
 
 def _from_prometheus(snapshot: Snapshot, inventory: Inventory, prometheus: Prometheus) -> Iterator[Edge | Gap]:

@@ -60,6 +60,27 @@ def detect(inventory: Inventory, samples: ConnectionSamples) -> Iterator[Edge | 
         yield Gap(NO_CONNECTIONS, "all nodes")
 
 
+def unobserved(inventory: Inventory, samples: ConnectionSamples) -> set[str]:
+    """Return the references of the workloads none of whose pods is on a node where its calls would have been seen.
+
+    An eBPF data plane, such as Cilium's, leaves at most the traffic that goes out of the cluster in the table. Other
+    plugins also leave the requests of the probe pods there, even if the application calls nothing.
+    """
+    addresses = _Addresses(inventory)
+    now = time.monotonic()
+    is_tracked = any(
+        addresses.pod(flow.source, now - at)
+        and (flow.backend != flow.destination or addresses.pod(flow.backend, now - at))
+        for flow, at in samples.last_packet_at.items()
+    )
+    pods = inventory.snapshot.list_objects(Pod)
+    placed = {
+        (owner.reference, pod.spec.node_name) for pod in pods if pod.status.pod_ip and (owner := addresses.owner(pod))
+    }
+    observed = {workload for workload, node in placed if is_tracked and node not in samples.problems}
+    return {workload for workload, _ in placed} - observed
+
+
 def _is_own(component: Component) -> bool:
     return OWN_POD_LABEL in component.pod_labels.items()
 

@@ -19,6 +19,7 @@ from tests.kube.clusters.nodes.namespaces import ADDRESSES, Machines
 pytestmark = pytest.mark.integration
 
 UID = "0a1b-2c3d"
+TAG = "1f"
 SERVER = ADDRESSES["two"]
 SERVER_IPV6 = "fd00::2"
 PODS = {UID: {0: [Destination(SERVER, 80), Destination(SERVER_IPV6, 80)], 1: [Destination(SERVER, 82)]}}
@@ -93,7 +94,7 @@ def call(machines: Machines, node_one: Machine, node_two: Machine) -> Iterator[C
 
 
 def state(node: Machine) -> PodState:
-    return pod_filter.parse_states(node.check_output(pod_filter.state_script(PODS)))[UID]
+    return pod_filter.parse_states(node.check_output(pod_filter.state_script(PODS, TAG)))[UID]
 
 
 @pytest.mark.parametrize("host", [SERVER, f"::ffff:{SERVER}", SERVER_IPV6])
@@ -101,15 +102,16 @@ def test_block_silences_new_and_established_connections_until_the_rollback(
     call: Call, node_one: Machine, host: str
 ) -> None:
     assert call("old", host)[0] == "ok"
-    node_one.check_output(pod_filter.block_script(PODS))
+    node_one.check_output(pod_filter.block_script(PODS, TAG))
     assert call("old", host, timeout_s=0.2)[0] == "TimeoutError"
     assert call("new", host, timeout_s=0.2)[0] == "TimeoutError"
     assert call("other-port", host, port=81)[0] == "ok"
     assert state(node_one).hit_packets[0] >= 2
     assert state(node_one).hit_packets[1] == 0
+    assert state(node_one).responders == {Destination(host.removeprefix("::ffff:"), 81)}
     assert [each.peer in PODS[UID][0] for each in state(node_one).connections if each.established] == [True]
     for _ in range(2):
-        node_one.check_output(pod_filter.rollback_script([UID]))
+        node_one.check_output(pod_filter.rollback_script([UID], TAG))
     assert state(node_one).hit_packets == {}
     assert call("later", host)[0] == "ok"
 
@@ -117,26 +119,26 @@ def test_block_silences_new_and_established_connections_until_the_rollback(
 @pytest.mark.parametrize("host", [SERVER, f"::ffff:{SERVER}", SERVER_IPV6])
 def test_reset_breaks_an_idle_connection_and_refuses_new_ones(call: Call, node_one: Machine, host: str) -> None:
     assert call("idle", host)[0] == call("other-port", host, port=81)[0] == "ok"
-    node_one.check_output(pod_filter.block_script(PODS))
-    node_one.check_output(pod_filter.reset_script(PODS))
+    node_one.check_output(pod_filter.block_script(PODS, TAG))
+    node_one.check_output(pod_filter.reset_script(PODS, TAG))
     assert state(node_one).connection_attempts[0] == 0
     assert call("new", host)[0] == "ConnectionRefusedError"
     assert state(node_one).connection_attempts[0] > 0
-    node_one.check_output(pod_filter.rollback_script([UID]))
+    node_one.check_output(pod_filter.rollback_script([UID], TAG))
     assert call("idle", host)[0] == "ConnectionAbortedError"
     assert call("other-port", host, port=81)[0] == "ok"
 
 
 def test_block_counts_the_data_that_a_pod_would_only_have_received(call: Call, node_one: Machine) -> None:
     assert call("watch", port=82)[0] == call("idle")[0] == "ok"
-    node_one.check_output(pod_filter.block_script(PODS))
+    node_one.check_output(pod_filter.block_script(PODS, TAG))
     assert any(state(node_one).hit_packets[1] for _ in attempts(10, 0.1))
     assert state(node_one).hit_packets[0] == 0
 
 
 def test_delay_holds_back_every_request_and_loses_none(call: Call, node_one: Machine) -> None:
     assert call("old")[0] == "ok"
-    node_one.check_output(pod_filter.delay_script(PODS))
+    node_one.check_output(pod_filter.delay_script(PODS, TAG))
     replies = [call("old"), call("old"), call("new")]
     assert {result for result, _ in replies} == {"ok"}
     assert min(seconds for _, seconds in replies) >= pod_filter.HOLD_MS / 1000 - 0.01  # the kernel counts in ticks
@@ -145,16 +147,16 @@ def test_delay_holds_back_every_request_and_loses_none(call: Call, node_one: Mac
 
 
 def test_timer_on_the_node_removes_the_filter(call: Call, node_one: Machine) -> None:
-    timer.start(node_one, "edge", pod_filter.rollback_script([UID]), timeout_s=3)
-    node_one.check_output(pod_filter.block_script(PODS))
+    timer.start(node_one, "edge", pod_filter.rollback_script([UID], TAG), timeout_s=3)
+    node_one.check_output(pod_filter.block_script(PODS, TAG))
     assert state(node_one).hit_packets
     assert any(not state(node_one).hit_packets for _ in attempts(20, 0.2))
 
 
 def test_timer_for_other_pods_removes_the_filter_that_a_killed_run_left(call: Call, node_one: Machine) -> None:
-    timer.start(node_one, "edge", pod_filter.rollback_script([UID]))
-    node_one.check_output(pod_filter.block_script(PODS))
-    timer.start(node_one, "edge", pod_filter.rollback_script([UID]))
+    timer.start(node_one, "edge", pod_filter.rollback_script([UID], TAG))
+    node_one.check_output(pod_filter.block_script(PODS, TAG))
+    timer.start(node_one, "edge", pod_filter.rollback_script([UID], TAG))
     assert state(node_one).hit_packets
     timer.start(node_one, "edge", "true", timeout_s=1)
     assert not state(node_one).hit_packets
@@ -162,14 +164,14 @@ def test_timer_for_other_pods_removes_the_filter_that_a_killed_run_left(call: Ca
 
 def test_pod_that_is_gone_fails_the_injection_but_not_the_rollback(node_one: Machine) -> None:
     with pytest.raises(ClusterError, match=f"no process of the pod with UID {UID}"):
-        node_one.check_output(pod_filter.block_script(PODS))
-    node_one.check_output(pod_filter.rollback_script([UID]))
+        node_one.check_output(pod_filter.block_script(PODS, TAG))
+    node_one.check_output(pod_filter.rollback_script([UID], TAG))
     assert node_one.check_output("nft list ruleset") == ""
 
 
 def test_values_from_the_cluster_cannot_become_commands() -> None:
     with pytest.raises(ValueError, match="not the UID"):
-        pod_filter.rollback_script(["a; reboot"])
+        pod_filter.rollback_script(["a; reboot"], TAG)
     for address in ("1.2.3.4; reboot", "fe80::1%'; reboot"):
         with pytest.raises(ValueError, match="reboot"):
             Destination(address, 80)

@@ -1,0 +1,48 @@
+"""Tells an exit code that a function returns from any other number, by the processes that the call has started.
+
+The value alone can't: 256 is what `os.system` returns for a failure, and what Redis returns for the 256th item.
+
+Source: Python documentation, "Audit events table".
+"""
+
+from __future__ import annotations
+
+import sys
+from contextvars import ContextVar
+from functools import cache
+
+_current: ContextVar[StartedProcesses] = ContextVar("started_processes")
+
+
+class StartedProcesses:
+    """The processes of one call."""
+
+    def __init__(self) -> None:
+        self.used_os_system = False
+        self.processes: list[object] = []
+
+    def record(self) -> None:
+        """Record the processes that this thread and its tasks start from now on."""
+        _install_hook()
+        _current.set(self)
+
+    def failure_in(self, value: object) -> str:
+        """Return the failure if `value`, or the first item of a tuple, is an exit code other than 0."""
+        code = value[0] if isinstance(value, tuple) and value else value
+        if type(code) is not int or code == 0:
+            return ""
+        if any(getattr(process, "returncode", None) == code for process in self.processes):
+            return f"exit code {code}"
+        return f"status {code} of os.system" if self.used_os_system else ""
+
+
+@cache
+def _install_hook() -> None:
+    sys.addaudithook(_on_event)
+
+
+def _on_event(event: str, _: tuple[object, ...]) -> None:
+    if event == "os.system" and (started := _current.get(None)):
+        started.used_os_system = True
+    elif event == "subprocess.Popen" and (started := _current.get(None)):
+        started.processes.append(sys._getframe(1).f_locals.get("self"))  # the event's arguments lack the `Popen`
