@@ -177,7 +177,9 @@ class FakeApi:
             case "GET" if path.endswith("/poddisruptionbudgets"):
                 return 200, {"items": self.list_objects(path) or [budget(self.disruptions_allowed)]}
             case "GET" if path.endswith("/endpointslices"):
-                return 200, {"items": [endpoints(self.list_objects(PODS))]}
+                return 200, {"items": self.list_objects(path) or [endpoints(self.list_objects(PODS))]}
+            case "GET" if path == "/api/v1/services":
+                return 200, {"items": [item for key, item in self.objects.items() if "/services/" in key]}
             case "GET" if path.endswith("/log") and self.kubelet is not None:
                 if "container" not in query:  # as for a pod with a sidecar
                     return 400, {"message": "a container name must be specified"}

@@ -46,7 +46,7 @@ def reaches(api: FakeApi, request: pytest.FixtureRequest) -> Reaches:
 
     def send(address: str) -> bool:
         script = f"exec 3<> /dev/tcp/{address}/80 && echo >&3 && read <&3"
-        return not node.run(f"nsenter --net=/run/netns/pod timeout 1.5 bash -c '{script}'").returncode
+        return not node.run(f"nsenter --net=/run/netns/pod timeout 1 bash -c '{script}'").returncode
 
     assert soon(lambda: send(CLUSTER_IP))
     return send

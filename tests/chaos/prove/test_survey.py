@@ -7,12 +7,14 @@ from dataclasses import replace
 import pytest
 
 from evenkeel.base import profile
-from evenkeel.base.result.dependencies import Edge
+from evenkeel.base.result.dependencies import Edge, Observations
 from evenkeel.base.result.matrix import Scenario, Strength
-from evenkeel.base.result.plan import Stage
+from evenkeel.base.result.plan import Omission, Stage
 from evenkeel.chaos.prove import durations
+from evenkeel.chaos.prove.dependency_observation import unknown_calls
 from evenkeel.chaos.prove.model import Service
 from evenkeel.chaos.prove.survey import find_calls, survey
+from tests.chaos.prove import applications
 from tests.chaos.prove.applications import application, plan, service, worker
 from tests.model.impact.clusters import node, pods, snapshot, web
 
@@ -54,3 +56,10 @@ def test_a_measurement_does_not_hide_that_a_call_goes_to_single_pods() -> None:
 def test_only_the_name_of_a_headless_service_may_stay_in_a_cache(called: str, seconds: float) -> None:
     shop = application(service("shop/db", headless=frozenset(["shop/db-pods"])))
     assert durations.withdrawal_s(shop, [called]) == seconds
+
+
+def test_a_service_that_was_observed_in_vain_is_not_tested_unless_its_calls_are_declared() -> None:
+    shop = applications.application(*map(applications.service, ("shop/web", "shop/db", "shop/seen")))
+    observations = Observations([], [], unobserved=("Deployment shop/web", "Deployment shop/db"))
+    [left_out] = unknown_calls(shop, observations, declared=["shop/db"])
+    assert (left_out.subject.service, left_out.omission) == ("shop/web", Omission.NOT_MEASURED)

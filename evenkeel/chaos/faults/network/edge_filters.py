@@ -69,7 +69,11 @@ PERSISTENCE = Persistence(are_filtered, escapes=partial(EdgeEscapes, read_states
 REQUIREMENTS = Requirements(
     capabilities={Capability.NODE_EXEC},
     # A dependency may be in any namespace.
-    permissions=(Permission("get", "services"), Permission("list", "endpointslices", "discovery.k8s.io")),
+    permissions=(
+        Permission("get", "services"),
+        Permission("list", "services"),
+        Permission("list", "endpointslices", "discovery.k8s.io"),
+    ),
     why_not_applicable=why_not_applicable,
     edges=True,
 )
