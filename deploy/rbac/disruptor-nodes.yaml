@@ -86,7 +86,7 @@ rules:
     verbs: [patch]
   - apiGroups: [""]
     resources: [secrets]
-    verbs: [create, delete]
+    verbs: [create, delete, deletecollection]
   - apiGroups: [""]
     resources: [services]
     verbs: [create, delete]

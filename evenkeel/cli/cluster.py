@@ -103,7 +103,7 @@ def role(
     app: options.App = options.REFERENCE_APP,
     namespace: Annotated[
         str,
-        typer.Option("--namespace", "-n", metavar="NAME", help="Print only a Role, for faults within this namespace."),
+        typer.Option("--namespace", "-n", metavar="NAME", help="Print the role for `prove -n` in this namespace."),
     ] = "",
 ) -> None:
     """Print RBAC manifests with the least permissions for an audit (read-only), or for faults."""
@@ -133,7 +133,7 @@ def _disruptor_role(ids: list[str], app: str, namespace: str) -> str:
         else:
             faults = [fault(experiment.find(name).fault) for name in ids]
         if namespace:
-            return namespace_manifests(faults, namespace)
+            return namespace_manifests(faults, namespace, [named for named in applications if named.is_custom])
     app_option = "" if app == options.REFERENCE_APP else f" --app {app}"
     return manifests(faults, applications, f" --fault {','.join(ids)}{app_option}")
 

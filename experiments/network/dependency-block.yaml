@@ -7,7 +7,7 @@ controls:  # Checks permission, points the probes at the cluster under test, and
   - name: evenkeel
     provider: {type: python, module: evenkeel.chaos.toolkit}
 steady-state-hypothesis:
-  title: The application runs all of its replicas, and every node is Ready
+  title: The application runs all of its replicas
   probes:
     - type: probe
       name: application-replicas-are-running
@@ -17,13 +17,6 @@ steady-state-hypothesis:
         module: chaosk8s.pod.probes
         func: count_min_pods
         arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
-    - type: probe
-      name: nodes-are-ready
-      tolerance: true
-      provider:
-        type: python
-        module: chaosk8s.node.probes
-        func: all_nodes_must_be_ready_to_schedule
 method:
   - type: action
     name: dependency-block

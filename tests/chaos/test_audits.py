@@ -195,3 +195,14 @@ def test_crash_loop_is_attributed_to_the_fault_only_if_it_began_after_it(
 
     new = audits.new_findings(audit(restarts_before, {}), audit(4, {"waiting": {"reason": "CrashLoopBackOff"}}))
     assert any("APP-30" in finding for finding in new) == attributed
+
+
+@pytest.mark.parametrize(("hit", "verdict"), [("ReplicaSet reference/web-1", "fail"), ("Deployment shop/cart", "pass")])
+def test_a_fault_on_pods_is_blamed_only_within_its_blast_radius(profile: Profile, hit: str, verdict: str) -> None:
+    before = snapshot(node("worker-1"), node("worker-2"))
+    after = snapshot(node("worker-1"), node("worker-2", unschedulable=True), pod("web-1-abc", "Running", 4))
+    fault_audits, clock = fake_audits(audits.summarize(before, profile), audits.summarize(after, profile))
+    fault_audits.before()
+    started = clock.now()
+    assert fault_audits.after([hit]).verdict == verdict
+    assert (clock.now() == started) is (verdict == "pass")

@@ -53,6 +53,12 @@ def evaluate_targets(*up: Series) -> PrometheusObservation:
     return recovered.targets(query_period(up))
 
 
+@pytest.mark.parametrize(("only_pods", "verdict"), [(True, "pass"), (False, "fail")])
+def test_a_lost_node_is_no_effect_of_a_fault_on_pods(only_pods: bool, verdict: str) -> None:
+    kubelet = scraped(lambda at: int(at < 103), job="kubelet", node="worker-1")
+    assert recovered.targets(query_period([kubelet]), only_pods=only_pods).verdict == verdict
+
+
 def test_target_recovery_is_timed_within_two_scrapes() -> None:
     observed = evaluate_targets(
         scraped(lambda _: 1, job="etcd", node="master-1"),

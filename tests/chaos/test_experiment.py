@@ -196,9 +196,9 @@ def run_refused(api: FakeApi, settings: Settings) -> Result:
     return result
 
 
-def test_fault_is_refused_when_a_node_is_not_ready(api: FakeApi, settings: Settings) -> None:
+def test_a_drain_is_refused_when_a_node_is_not_ready(api: FakeApi, settings: Settings) -> None:
     api.objects["/api/v1/nodes/worker-2"]["status"]["conditions"][0]["status"] = "Unknown"
-    assert "Node worker-2: not Ready" in run_refused(api, settings).reason
+    assert "Node worker-2: not Ready" in runner.run("node-drain", settings).reason
     assert api.changed == []
 
 

@@ -9,6 +9,7 @@ import msgspec
 import pytest
 import yaml
 
+from evenkeel.chaos.clients.probes import client
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import role, runner
@@ -68,6 +69,7 @@ def test_only_the_separate_node_role_grants_the_node_pods() -> None:
 def test_a_role_for_one_fault_grants_what_it_declares_and_nothing_else(fault: Fault) -> None:
     allowed = granted(documents(fault))
     declared = [*preparation.common_permissions(SHOP), *(p.within("shop") for p in fault.requirements.permissions)]
+    declared += client.SECRET_PERMISSIONS
     declared += blast_radius.PERMISSIONS if role.reaches_other_namespaces(fault) else ()
     assert [p for p in declared if not any(covers(a, p) for a in allowed)] == []
     assert [a for a in allowed if a not in declared] == []

@@ -32,7 +32,10 @@ CHAOS = Path(sys.executable).with_name("chaos")
 def test_every_experiment_file_is_short_and_valid_and_has_a_known_target(path: Path) -> None:
     before, _, rest = path.read_text().partition("steady-state-hypothesis:\n")
     probes, method, after = rest.partition("method:\n")
-    assert (probes + after).count("module: chaosk8s.") == 2
+    fault = catalogue.fault(experiment.read(path).fault)
+    assert (probes + after).count("module: chaosk8s.") == (
+        1 if fault.hits_only_pods and not fault.toolkit_action else 2
+    )
     assert len((before + method + after).splitlines()) <= 20
     ensure_experiment_is_valid(yaml.safe_load(path.read_text()))
     parsed = experiment.read(path)
@@ -157,10 +160,7 @@ def test_the_hypothesis_probes_the_cluster_of_the_fault_and_not_the_current_cont
         code, output = chaos_run(**variables).end()
         assert code == 0, output
         for moment in ("before", "after"):
-            assert probe_results(tmp_path, moment) == {
-                "application-replicas-are-running": True,
-                "nodes-are-ready": True,
-            }
+            assert probe_results(tmp_path, moment) == {"application-replicas-are-running": True}
         assert "s3cr3t" not in (tmp_path / "journal.json").read_text()
 
         code, output = chaos_run(**variables, EVENKEEL_CONTEXT="misspelled").end()
@@ -176,9 +176,11 @@ def test_a_missing_replica_fails_the_hypothesis_before_the_fault(chaos_run: type
     assert probe_results(tmp_path, "before") == {"application-replicas-are-running": False}
 
 
-def test_a_node_that_is_not_ready_fails_the_hypothesis(chaos_run: type, api: FakeApi, tmp_path: Path) -> None:
+def test_a_node_that_is_not_ready_fails_the_hypothesis_of_a_drain(
+    chaos_run: type, api: FakeApi, tmp_path: Path
+) -> None:
     api.objects["/api/v1/nodes/worker-1"]["status"]["conditions"][0]["status"] = "Unknown"
-    code, _ = chaos_run().end()
+    code, _ = chaos_run("node-drain").end()
     assert (code, api.changed) == (1, [])
     assert probe_results(tmp_path, "before")["nodes-are-ready"] is False
 
@@ -192,8 +194,7 @@ def test_the_hypothesis_follows_a_stateful_set_and_omits_nodes_when_confined(
     }
     api.objects["/api/v1/namespaces/shop"] = {"metadata": {"name": "shop"}}
     api.objects["/api/v1/namespaces/shop/pods/db-0"] = pod("shop", "db-0", "worker-1")
-    api.forbidden.add("delete pods")  # the fault is refused at once
-    _, output = chaos_run(EVENKEEL_APP="statefulset/shop/db", EVENKEEL_NAMESPACE="shop").end()
+    _, output = chaos_run("node-drain", EVENKEEL_APP="statefulset/shop/db", EVENKEEL_NAMESPACE="shop").end()
     assert "Steady state hypothesis is met" in output, output
     assert probe_results(tmp_path, "before") == {"application-replicas-are-running": True}
     assert ("GET", PODS) not in api.requests

@@ -151,8 +151,8 @@ def test_a_starved_experiment_is_repeated_and_audited_once(
     monkeypatch: pytest.MonkeyPatch, second: tuple[Conclusion, bool], verdict: Verdict, note: str
 ) -> None:
     starved = replace(PASSING, starvation="starved", targets=(replace(APP, verdict=UNKNOWN),))
-    monkeypatch.setattr(run, "_attempt", Mock(side_effect=[attempt(starved), second]))
-    audits = Mock(after=lambda: checked("audits", True, "nothing new"))
+    monkeypatch.setattr(run, "_attempt", Mock(side_effect=[(*attempt(starved), None), (*second, None)]))
+    audits = Mock(after=lambda _: checked("audits", True, "nothing new"))
     result = run.run(Mock(), Mock(), Mock(), audits=audits)
     assert (result.verdict, [check.name for check in result.checks]) == (verdict, [note, "audits"])
     audits.before.assert_called_once()

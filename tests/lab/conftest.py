@@ -7,11 +7,14 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab import start, state, stop
 from evenkeel.lab.artifacts import prepare
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.layout import Topology
+from tests.lab import team
 from tests.nightly_parts import control_planes_for
 
 
@@ -51,3 +54,18 @@ def slow_host_policy(tmp_path: Path) -> Path:
     file = tmp_path / "slow-host.yaml"
     file.write_text("extends: lab\nrecovery_budget_s: 30\nbudgets: {F-01: {app: 0, replacement-ready: 30}}\n")
     return file
+
+
+@pytest.fixture(scope="module")
+def broken_workload(lab: Lab) -> Iterator[None]:
+    """Somebody else's Pending pod beside the reference application. Tests of `prove` and of the library use this."""
+    with team.broken_workload(lab, "reference"):
+        yield
+
+
+@pytest.fixture
+def editor(lab: Lab, tmp_path: Path) -> Iterator[Settings]:
+    """The settings of an account with only `edit` in the reference application's namespace."""
+    with team.editor(lab, "reference", tmp_path) as settings:
+        yield settings
+        runner.clean_up(settings)

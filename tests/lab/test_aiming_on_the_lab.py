@@ -13,7 +13,7 @@ from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 from evenkeel.testing import Chaos
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments"), pytest.mark.usefixtures("broken_workload")]
 
 
 @pytest.fixture

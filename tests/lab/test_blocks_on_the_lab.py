@@ -10,13 +10,14 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.lab.lab import Lab
 from evenkeel.testing import Chaos
 from tests.lab import killing
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("broken_workload")]
 
 NIGHTLY = pytest.mark.nightly(part="experiments")
 KILLED_RUNS = 30
@@ -61,8 +62,8 @@ def traces(lab: Lab) -> list[str]:
 
 
 @NIGHTLY
-def test_a_prepared_pod_kill_starts_within_half_a_second(chaos: Chaos) -> None:
-    with chaos.fault("pod-kill", start=False) as kill:
+def test_a_prepared_pod_kill_starts_within_half_a_second(editor: Settings, request: pytest.FixtureRequest) -> None:
+    with Chaos(editor, request).fault("pod-kill", start=False) as kill:
         called = time.monotonic()
         kill.start()
     assert kill.times.injection_finished - called < 0.5

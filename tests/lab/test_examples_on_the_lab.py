@@ -36,7 +36,7 @@ from tests.documentation import tutorial
 from tests.examples.availability import DIRECTORY, FAILURES, MODULES
 from tests.lab.killing import steady
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="examples")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="examples"), pytest.mark.usefixtures("broken_workload")]
 
 DISKS = [
     *(

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.kube import kubeconfig
-from evenkeel.lab.lab import Lab
+from evenkeel.chaos.context.settings import Settings
+from tests.lab import team
 from tests.packaging.test_custom_controls import run
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments"), pytest.mark.usefixtures("broken_workload")]
 
 TEST = """
 import pytest
@@ -28,11 +28,10 @@ def test_all_replicas_are_ready(apps):
 """
 
 
-def test_a_marked_test_notices_a_pod_kill_and_has_its_events(lab: Lab, tmp_path: Path) -> None:
+def test_a_marked_test_notices_a_pod_kill_and_has_its_events(editor: Settings, tmp_path: Path) -> None:
     (tmp_path / "conftest.py").write_text('pytest_plugins = ["evenkeel.testing"]\n')
     (tmp_path / "test_it.py").write_text(TEST)
-    cluster = [f"--kubeconfig={lab.kubeconfig}", f"--context={kubeconfig.contexts(lab.kubeconfig)[0]}"]
-    result = run(tmp_path, "pytest", *cluster, "--allow-disruption", "--pod-logs", "--run-dir=out")
+    result = run(tmp_path, "pytest", *team.options(editor), "--allow-disruption", "--pod-logs", "--run-dir=out")
     assert result.returncode == pytest.ExitCode.OK, result.stdout + result.stderr
     [block] = json.loads((tmp_path / "out/run.json").read_text())["experiments"]
     assert (block["verdict"], block["targets"][0]["failed"] > 0) == ("pass", True)

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
@@ -16,7 +17,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.testing import Chaos
 from tests.lab.example import kubectl
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments"), pytest.mark.usefixtures("broken_workload")]
 
 WEB = resource_path("apps/v1/deployments", "reference", "web")
 SLEEPERS = """
@@ -55,25 +56,30 @@ def chaos(lab: Lab, request: pytest.FixtureRequest) -> Iterator[Chaos]:
     runner.clean_up(settings)
 
 
+@pytest.fixture
+def as_editor(editor: Settings, request: pytest.FixtureRequest) -> Chaos:
+    return Chaos(replace(editor, accept_outage=True), request)
+
+
 def readiness(rest: Rest) -> dict[str, bool]:
     selector = rest.get(WEB, Deployment).spec.selector
     pods = rest.items(resource_path("pods", "reference"), Pod)
     return {pod.name: pod.ready for pod in pods if matches(selector, pod.labels) and not pod.finished}
 
 
-def test_a_workload_has_no_pod_while_it_is_patched_to_zero(lab: Lab, chaos: Chaos) -> None:
+def test_a_workload_has_no_pod_while_it_is_patched_to_zero(lab: Lab, as_editor: Chaos) -> None:
     rest = Rest.for_cluster(lab)
     replicas = sum(readiness(rest).values())
-    with chaos.patched("deployment/reference/web", {"spec": {"replicas": 0}}):
+    with as_editor.patched("deployment/reference/web", {"spec": {"replicas": 0}}):
         assert readiness(rest) == {}
     assert sum(readiness(rest).values()) == replicas
 
 
-def test_an_observed_rollout_is_over_when_its_block_ends(lab: Lab, chaos: Chaos) -> None:
+def test_an_observed_rollout_is_over_when_its_block_ends(lab: Lab, as_editor: Chaos) -> None:
     rest = Rest.for_cluster(lab)
     for version in ("2", None):  # the second change restores the template
         old = readiness(rest)
-        with chaos.observe(app="reference/web"):
+        with as_editor.observe(app="reference/web"):
             rest.merge(WEB, {"spec": {"template": {"metadata": {"annotations": {"version": version}}}}})
         new = readiness(rest)
         assert new.keys().isdisjoint(old)
@@ -99,16 +105,16 @@ def test_a_patched_template_reaches_every_pod_and_leaves_no_revision(
     assert "patched" not in kubectl(lab, "get", "pods", f"-n{namespace}", "-ojsonpath={..annotations.version}")
 
 
-def test_a_bad_release_gets_stuck_and_leaves_no_revision(lab: Lab, chaos: Chaos) -> None:
+def test_a_bad_release_gets_stuck_and_leaves_no_revision(lab: Lab, as_editor: Chaos) -> None:
     before = kubectl(lab, "get", "replicasets", "-nreference", "-oname")
     template = {"spec": {"containers": [{"name": "web", "image": "localhost/absent:1", "imagePullPolicy": "Never"}]}}
-    with chaos.patched("deployment/reference/web", {"spec": {"template": template}}, stuck=True):
+    with as_editor.patched("deployment/reference/web", {"spec": {"template": template}}, stuck=True):
         pass
     assert kubectl(lab, "get", "replicasets", "-nreference", "-oname") == before
 
 
-def test_a_good_release_is_not_stuck_however_short_its_block(chaos: Chaos) -> None:
+def test_a_good_release_is_not_stuck_however_short_its_block(as_editor: Chaos) -> None:
     template = {"metadata": {"annotations": {"version": "good"}}}
-    release = chaos.patched("deployment/reference/web", {"spec": {"template": template}}, stuck=True)
+    release = as_editor.patched("deployment/reference/web", {"spec": {"template": template}}, stuck=True)
     with pytest.raises(pytest.fail.Exception, match="has finished despite stuck=True"), release:
         pass

@@ -15,6 +15,7 @@ from evenkeel.base.result import model
 from evenkeel.base.result.plan import WeaknessKind
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems.store import POLICY
+from tests.lab import team
 from tests.lab.example import kubectl
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="prove")]
@@ -44,14 +45,19 @@ def remove_store(lab: Lab) -> Iterator[None]:
 
 @pytest.mark.parametrize(("variant", "expected"), [("store", PLANTED), ("store-fixed", set())], ids=["weak", "fixed"])
 def test_one_command_names_exactly_the_planted_weaknesses_with_shared_faults(
-    variant: str, expected: set[tuple[WeaknessKind, str, str]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    lab: Lab,
+    variant: str,
+    expected: set[tuple[WeaknessKind, str, str]],
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     added = evenkeel("lab", "add", variant)
     assert added.returncode == 0, added.stderr
     monkeypatch.setenv("EVENKEEL_RUNS", str(tmp_path / "runs"))
     monkeypatch.setenv("COLUMNS", "80")
     policy = shutil.copy(POLICY, tmp_path)  # the measured dependencies are written beside it
-    result = evenkeel("prove", "-n", "store", "--cluster=lab", f"--policy={policy}", *CONSENT)
+    with team.broken_workload(lab, "store"):
+        result = evenkeel("prove", "-n", "store", "--cluster=lab", f"--policy={policy}", *CONSENT)
     output = result.stdout + result.stderr
     run = model.decode((tmp_path / "runs" / "latest" / "run.json").read_bytes())
     assert run.plan is not None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -9,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.lab.lab import Lab
-from tests.lab import incidents
+from tests.lab import incidents, team
 from tests.lab.example import kubectl
 from tests.lab.incidents import CAUSES, IN_BOTH_VARIANTS
 from tests.lab.incidents.proving import failed_tests, prove
@@ -51,6 +52,14 @@ def _environment(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setenv(name, value)
 
 
+def failed_with_least_rights(lab: Lab, directory: Path, tests: Collection[Path]) -> set[str]:
+    """Run the generated tests with the role `edit`, except those whose fault needs a shell on the nodes."""
+    on_nodes = [file for file in tests if re.search("dependency-block|dependency-delay|pod-cut-off", file.read_text())]
+    with team.editor(lab, incidents.NAMESPACE, directory) as editor:
+        failed = failed_tests(directory, [file for file in tests if file not in on_nodes], team.options(editor))
+    return failed | (failed_tests(directory, on_nodes) if on_nodes else set())
+
+
 @pytest.mark.parametrize("cases", GROUPS.values(), ids=GROUPS)
 def test_only_the_broken_variants_have_their_weakness_and_fail_its_test(
     lab: Lab, tmp_path: Path, cases: Collection[str]
@@ -62,11 +71,11 @@ def test_only_the_broken_variants_have_their_weakness_and_fail_its_test(
         proof = prove(broken, cases)
         assert (proof.code, set(proof.confirmed)) == (1, causes | in_both), proof.output
         tests = [broken / "run" / proof.confirmed[cause].test_file for cause in sorted(causes)]
-        assert failed_tests(broken, tests) == {file.stem for file in tests}
+        assert failed_with_least_rights(lab, broken, tests) == {file.stem for file in tests}
     with incidents.installed(lab, cases, "fixed"):
         proof = prove(fixed, cases)
         assert set(proof.confirmed) == in_both, proof.output
-        assert failed_tests(fixed, tests) == set()
+        assert failed_with_least_rights(lab, fixed, tests) == set()
 
 
 @contextmanager

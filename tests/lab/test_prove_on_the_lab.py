@@ -9,16 +9,19 @@ from typer.testing import CliRunner
 
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.cli import prove
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
-from tests.lab import condition
+from tests.lab import condition, team
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies"), pytest.mark.usefixtures("broken_workload")]
 
 
-def test_measured_pod_failure_matches_the_estimate(lab: Lab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_measured_pod_failure_matches_the_estimate(
+    lab: Lab, editor: Settings, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path / "state"))
     wait(
         "the cluster is steady",
@@ -28,7 +31,7 @@ def test_measured_pod_failure_matches_the_estimate(lab: Lab, tmp_path: Path, mon
     wait("what earlier tests made is gone", lambda: not condition.terminating_namespaces(Rest.for_cluster(lab)), 90)
     result = CliRunner().invoke(
         prove.app,
-        ["reference/web", "--scenario", "pod", "--allow-disruption", "--cluster=lab", f"--run-dir={tmp_path}"],
+        ["reference/web", "--scenario", "pod", "--allow-disruption", *team.options(editor), f"--run-dir={tmp_path}"],
     )
     # 1 where the fault missed another budget, as when a busy machine starts the replacement late: others judge that.
     assert result.exit_code in (0, 1), result.output
@@ -38,9 +41,9 @@ def test_measured_pod_failure_matches_the_estimate(lab: Lab, tmp_path: Path, mon
     assert (tmp_path / "report.html").is_file()
 
 
-def test_probes_for_a_misspelled_service_are_invalid_input(lab: Lab, tmp_path: Path) -> None:
+def test_probes_for_a_misspelled_service_are_invalid_input(editor: Settings, tmp_path: Path) -> None:
     policy = tmp_path / "policy.yaml"
     policy.write_text("extends: lab\nprobes: {reference/wbe: [{path: /}]}")
-    result = CliRunner().invoke(prove.app, ["-n", "reference", "--dry-run", "--cluster=lab", f"--policy={policy}"])
+    result = CliRunner().invoke(prove.app, ["--dry-run", *team.options(editor), f"--policy={policy}"])
     assert result.exit_code == 4, result.output
     assert result.output.count("reference/wbe") == 1

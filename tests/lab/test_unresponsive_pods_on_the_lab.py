@@ -20,7 +20,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.testing import Chaos
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults"), pytest.mark.usefixtures("broken_workload")]
 
 both_faults = pytest.mark.parametrize("fault", ["process-freeze", "pod-cut-off"])
 CURL_TIMED_OUT = 28

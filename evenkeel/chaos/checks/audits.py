@@ -13,7 +13,9 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
 from inspect import signature
 
 import msgspec
@@ -22,6 +24,7 @@ from evenkeel.audit import catalogue, verdict
 from evenkeel.audit.control import Control
 from evenkeel.audit.expect import Finding
 from evenkeel.audit.fixtures import VIEW_FIXTURES, fixture_values
+from evenkeel.audit.rehearsal.copying import workload_reference
 from evenkeel.audit.suites import READ_ONLY_SUITES
 from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.profile import Profile
@@ -37,9 +40,13 @@ from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.policy import PodDisruptionBudget
+from evenkeel.kube.selectors import matches, matches_map
 from evenkeel.kube.snapshot import live
-from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.model.dependencies.graph import build_graph
 
 CHECK_NAME = "audits"
 SETTLE_TIMEOUT_S = 40.0  # endpoints and conditions follow the pods; a metrics-server is Ready after two scrapes
@@ -72,6 +79,7 @@ class AuditSummary(msgspec.Struct, frozen=True, kw_only=True):
     unread: Mapping[str, str] = {}  # kinds of objects that could not be read, with the reason
     nodes: Sequence[Node] = ()
     crashing_pods: frozenset[str] = frozenset()  # pods that have restarted and are not Ready, as findings name them
+    dependents: Mapping[str, set[str]] | None = None  # the objects that suffer with a workload, Service or pod UID
 
     @property
     def complete(self) -> bool:
@@ -98,7 +106,40 @@ def summarize(snapshot: Snapshot, profile: Profile) -> AuditSummary:
         unread={by_model(model).plural: why for model, why in snapshot.unreadable.items()},
         nodes=() if Node in snapshot.unreadable else snapshot.list_objects(Node),
         crashing_pods=frozenset(_stable_name(pod) for pod in pods if pod.restarts and not pod.ready),
+        dependents=_dependents(snapshot, profile),
     )
+
+
+def _dependents(snapshot: Snapshot, profile: Profile) -> dict[str, set[str]] | None:
+    dependents: dict[str, set[str]] = defaultdict(set)
+    with suppress(Unreadable):
+        for pod in snapshot.list_objects(Pod):
+            workload = workload_reference(snapshot, pod)
+            services = snapshot.list_in_namespace(Service, pod.namespace)
+            budgets = snapshot.list_in_namespace(PodDisruptionBudget, pod.namespace)
+            dependents[pod.metadata.uid].add(workload)
+            dependents[workload].update(
+                [_stable_name(pod)],
+                (service.reference for service in services if matches_map(service.spec.selector, pod.labels)),
+                (budget.reference for budget in budgets if matches(budget.spec.selector, pod.labels)),
+            )
+        for edge in build_graph(snapshot, profile).edges:
+            dependents[edge.target].add(edge.source)
+        return dependents
+    return None
+
+
+def _within_blast_radius(before: AuditSummary, after: AuditSummary, hit: Collection[str] | None) -> AuditSummary:
+    """Return `after` without the findings on objects that don't depend on `hit`, if that is known."""
+    if hit is None or before.dependents is None or after.dependents is None:
+        return after
+    reached = set(hit)
+    graphs = before.dependents, after.dependents
+    while further := {other for graph in graphs for name in reached for other in graph.get(name, ())} - reached:
+        reached |= further
+    findings = frozenset(finding for finding in after.findings if finding.object in reached)
+    # Anybody's new object can keep a control from being evaluated. An unread kind is still a doubt.
+    return msgspec.structs.replace(after, findings=findings, unknown=after.unknown & before.unknown)
 
 
 def controls() -> list[Control]:
@@ -191,8 +232,12 @@ class Audits:
         if self._before is None or not self._before.complete:
             self._before = self._try_audit()
 
-    def after(self) -> Check:
-        """Audit after a fault, repeatedly until there are no new findings or the time to settle is over."""
+    def after(self, hit: Collection[str] | None = None) -> Check:
+        """Audit after a fault, repeatedly until there are no new findings or the time to settle is over.
+
+        For a fault on pods, `hit` has their UIDs and their workloads, such as "Deployment shop/web". Findings then
+        count only on those workloads and their callers, with their pods, Services and PodDisruptionBudgets.
+        """
         started = self._clock()
         before = self._before
         self._before = None
@@ -201,8 +246,9 @@ class Audits:
             current = self._try_audit()
             if before is None or current is None or not current.evaluated:
                 break
-            new = new_findings(before, current)
-            uncertainties = possibly_older_findings(before, current)
+            relevant = _within_blast_radius(before, current, hit)
+            new = new_findings(before, relevant)
+            uncertainties = possibly_older_findings(before, relevant)
             if not new and not uncertainties and current.unread.keys() <= before.unread.keys():
                 break
         if before is None or current is None or not current.evaluated:
@@ -222,6 +268,8 @@ class Audits:
         if uncertainties:
             return checked(CHECK_NAME, None, join_truncated(uncertainties, MAX_FINDINGS_SHOWN, "; "))
         message = f"{current.evaluated} controls found nothing new {waited}"
+        if elsewhere := new_findings(before, current):
+            message += f", except outside its blast radius: {join_truncated(elsewhere, MAX_FINDINGS_SHOWN, '; ')}"
         if current.unknown:
             unknown = join_truncated(sorted(current.unknown), MAX_FINDINGS_SHOWN)
             message += f"; {len(current.unknown)} could not be evaluated before and after: {unknown}"

@@ -46,7 +46,9 @@ class ExperimentContext(msgspec.Struct):
     on: Aim | None = None  # what the fault must hit; None lets it choose
     other_faults: OtherFaults | None = None
     awaited_applications: list[Application] = []  # those of inner blocks, which must become healthy too
-    ready_before: dict[Application, int] = {}  # `ready_count` before the injection, if other faults were in place
+    ready_before: dict[Application, int] = {}  # `ready_count` before the injection
+    only_pods: bool = False  # nodes and the control plane are outside the blast radius
+    bystanders: Sequence[Application] = ()  # those of `applications` that must only be as healthy as before
     checkpoint: Callable[[], None] = lambda: None
     """A function that raises an exception if the fault must not go on. A fault calls it while it waits."""
 
@@ -62,6 +64,14 @@ class ExperimentContext(msgspec.Struct):
     def all_applications(self) -> list[Application]:
         """The block's own applications, and those that it awaits for inner blocks."""
         return list(dict.fromkeys([*self.applications, *self.awaited_applications]))
+
+    def take_over(self, inner: ExperimentContext) -> None:
+        """Add the blast radius of an inner block that has ended before it saw a recovery."""
+        targets = {app for block in (self, inner) for app in block.all_applications if app not in block.bystanders}
+        self.awaited_applications += inner.all_applications
+        self.bystanders = [app for app in self.all_applications if app not in targets]
+        self.ready_before = inner.ready_before | self.ready_before
+        self.only_pods &= inner.only_pods
 
     def about(self, app: Application) -> ExperimentContext:
         """Return a copy whose only application is `app`."""
@@ -136,13 +146,27 @@ class ExperimentContext(msgspec.Struct):
         footprints = self.other_faults.footprints if self.other_faults else ()
         return any(footprint.includes(pod) and footprint.max_pods >= len(footprint.uids) for footprint in footprints)
 
+    def needed_state(self) -> ClusterState:
+        """Return the nodes and control-plane pods that must be healthy before the fault. Raises `RestError`.
+
+        A fault on pods needs only the nodes of those whose replacement may fit on no other node.
+        """
+        state = self.unaffected_state()
+        if not self.only_pods:
+            return state
+        targets = [] if self.edges else [app for app in self.applications if app not in self.bystanders]
+        pods = [pod for app in targets if app.kind != application.DAEMON_SET for pod in self.about(app).app_pods()]
+        has_spare = any(node.ready and node.schedulable for node in state.nodes)
+        needed = {pod.spec.node_name for pod in pods if pod.ready and (_has_placement_rules(pod) or not has_spare)}
+        return ClusterState(nodes=[node for node in state.nodes if node.name in needed], control_plane=[])
+
     def health_problems(self) -> list[str]:
-        """Return a message for each node, control-plane pod and application that is worse than other faults left it.
+        """Return a message for each unhealthy part of the blast radius, except for what other faults have hit.
 
         A failed API request is returned as a problem instead of being raised.
         """
         try:
-            unhealthy = [] if self.cluster.confined_to else require_healthy(self.unaffected_state())
+            unhealthy = [] if self.only_pods or self.cluster.confined_to else require_healthy(self.unaffected_state())
             problems = [f"{refusal.object} {refusal.observed}" for refusal in unhealthy]
             return problems + [problem for app in self.all_applications for problem in self._application_problems(app)]
         except RestError as error:
@@ -166,12 +190,20 @@ class ExperimentContext(msgspec.Struct):
         workload = application.workload(self.rest, app)
         desired = desired_replicas(workload)
         ready = self._ready_count(app, workload)
-        if self.is_hit_by_others(app):
+        if self.is_hit_by_others(app) or app in self.bystanders:
             before = min(desired, self.ready_before.get(app, 0))
             return [f"{app} has {ready} Ready replicas, and had {before}"] if ready < before else []
         if ready < desired:
             return [f"{app} {ready} of {desired} replicas Ready"]
         return [f"{app} has not finished its rollout"] if is_rolling_out(workload) else []
+
+
+def _has_placement_rules(pod: Pod) -> bool:
+    spec = pod.spec
+    has_claim = any(volume.persistent_volume_claim for volume in spec.volumes or ())  # its volume may be local
+    affinities = spec.affinity.node_affinity, spec.affinity.pod_affinity, spec.affinity.pod_anti_affinity
+    must_spread = any(rule.when_unsatisfiable == "DoNotSchedule" for rule in spec.topology_spread_constraints or ())
+    return has_claim or must_spread or bool(spec.node_selector) or any(rule and rule.required for rule in affinities)
 
 
 def targeted(context: ExperimentContext) -> list[ExperimentContext]:

@@ -356,7 +356,7 @@ class Block:
                 run.times.effects_ended = min(run.times.effects_ended, run.clock.now())
         elif in_place:
             in_place[-1]._inner_runs += runs
-            in_place[-1].run.context.awaited_applications += applications
+            in_place[-1].run.context.take_over(context)
             recovery.note_ended_effects(runs)
 
 

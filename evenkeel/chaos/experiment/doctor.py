@@ -19,6 +19,7 @@ from evenkeel.kube.clusters.cluster import Capability, Cluster
 from evenkeel.kube.rest import Rest
 
 CONTROL_PLANE_PACKAGES = (".faults.control_plane.", ".faults.etcd.")
+NODE_ROLE_ADVICE = "ask for what `evenkeel cluster role --fault all` prints"
 MANAGED_CONTROL_PLANE = (
     "its provider runs the control plane, whose nodes can't be reached; ask the provider how it is tested"
 )
@@ -59,7 +60,7 @@ def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
     managed = not any(node.role == "control-plane" for node in cluster.nodes())
     node_access_method, power_control_method = cluster.describe_node_access()
     refused = (
-        preflight.require_permissions(Rest.for_cluster(cluster), preparation.NODE_POD_PERMISSIONS)
+        preflight.require_permissions(Rest.for_cluster(cluster), preparation.NODE_POD_PERMISSIONS, NODE_ROLE_ADVICE)
         if cluster.uses_node_pods
         else []
     )

@@ -10,18 +10,32 @@ from pathlib import Path
 import jinja2
 import msgspec
 
-from evenkeel.base.result.model import NEEDS_CLUSTER
-from evenkeel.chaos.context.application import SERVICE, Application, fault_permissions
+from evenkeel.chaos.clients.probes import client
+from evenkeel.chaos.context.application import (
+    DAEMON_SET,
+    DEPLOYMENT,
+    SERVICE,
+    STATEFUL_SET,
+    Application,
+    fault_permissions,
+)
 from evenkeel.chaos.experiment.steps.preparation import NODE_POD_PERMISSIONS, common_permissions
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.safety import blast_radius
-from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
-from evenkeel.kube.clusters.cluster import Capability, ClusterError
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
+from evenkeel.kube.clusters.cluster import Capability
 from evenkeel.kube.clusters.namespace import check_name
+from evenkeel.kube.snapshot import role as auditor
 
 NAME = "evenkeel-disruptor"
 TEMPLATE = Path(__file__).with_suffix(".yaml.j2")
+PLAN_PERMISSIONS = (
+    *allow("watch", "pods", "", APP_NAMESPACE),
+    *allow("list", "events", "", APP_NAMESPACE),
+    *allow("get patch", "services", "", APP_NAMESPACE),
+)
+"""What `prove -n` needs beyond its faults: to follow pods, to see why they restart, and to take a dependency away."""
 
 
 def api_only_faults() -> list[Fault]:
@@ -49,14 +63,17 @@ def manifests(faults: Sequence[Fault], applications: Sequence[Application], opti
     has its own rule, so that no rule grants more than is needed. `options` is shown in the header as the command's
     options.
     """
-    nodes = any(fault.requirements.capabilities for fault in faults)
-    needed = {*common_permissions(applications), *(NODE_POD_PERMISSIONS if nodes else ())}
+    app = " and ".join(dict.fromkeys(application.namespace for application in applications))
+    return _render(_cluster_permissions(faults, applications), faults, app=app, options=options)
+
+
+def _cluster_permissions(faults: Sequence[Fault], applications: Sequence[Application]) -> set[Permission]:
+    needed = {*common_permissions(applications), *client.SECRET_PERMISSIONS}
     for fault in faults:
         needed.update(fault_permissions(fault.requirements.permissions, applications))
-    if any(map(reaches_other_namespaces, faults)):
-        needed |= set(blast_radius.PERMISSIONS)
-    app = " and ".join(dict.fromkeys(application.namespace for application in applications))
-    return _render(needed, faults, app=app, options=options, nodes=nodes)
+        needed.update(NODE_POD_PERMISSIONS if fault.requirements.capabilities else ())
+        needed.update(blast_radius.PERMISSIONS if reaches_other_namespaces(fault) else ())
+    return needed
 
 
 def namespace_permissions(faults: Sequence[Fault], namespace: str) -> list[Permission]:
@@ -69,17 +86,33 @@ def namespace_permissions(faults: Sequence[Fault], namespace: str) -> list[Permi
     ]
 
 
-def namespace_manifests(faults: Sequence[Fault], namespace: str) -> str:
-    """Return a ServiceAccount, a Role and its binding, which the administrator of `namespace` can apply.
+def namespace_manifests(faults: Sequence[Fault], namespace: str, custom: Sequence[Application] = ()) -> str:
+    """Return all that `prove -n` needs for `faults` on the built-in workloads of `namespace`, and on `custom` ones.
+
+    The administrator of the namespace can apply it, unless one of the faults needs access beyond the namespace.
 
     Raises:
-        ClusterError: The name is invalid, or a fault can't run within one namespace.
+        ClusterError: The name is invalid.
     """
     check_name(namespace)
-    for fault in faults:
-        if not fault.requirements.namespaced:
-            raise ClusterError(f"{fault.id} {NEEDS_CLUSTER}: leave out either the fault or --namespace")
-    return _render(set(namespace_permissions(faults, namespace)), faults, confined_to=namespace)
+    apps = [*(Application(kind, namespace, "") for kind in (DEPLOYMENT, STATEFUL_SET, DAEMON_SET, SERVICE)), *custom]
+    namespaced = [fault for fault in faults if fault.requirements.namespaced]
+    needed = {
+        *common_permissions(apps, confined_to=namespace),
+        *(
+            msgspec.structs.replace(permission, namespace=namespace)
+            for permission in (*PLAN_PERMISSIONS, *client.SECRET_PERMISSIONS)
+        ),
+    }
+    for app in apps:
+        for fault in namespaced:
+            needed.update(fault_permissions(fault.requirements.permissions, [app]))
+    if len(namespaced) == len(faults):
+        return _render(needed, faults, plan_in=namespace, confined_to=namespace)
+    needed |= _cluster_permissions(faults, apps)
+    for kind in auditor.readable_kinds():
+        needed.update(allow("get list", kind.plural, kind.group))
+    return _render(needed, faults, plan_in=namespace)
 
 
 def _render(needed: set[Permission], faults: Sequence[Fault], **values: object) -> str:
@@ -91,6 +124,7 @@ def _render(needed: set[Permission], faults: Sequence[Fault], **values: object) 
     rendered: str = template.render(
         name=NAME,
         **values,
+        nodes=any(fault.requirements.capabilities for fault in faults),
         faults=", ".join(fault.id for fault in faults),
         roles=[(namespace, sorted(rules.items())) for namespace, rules in sorted(roles.items())],
     )

@@ -38,13 +38,13 @@ def run(
     """
     if audits is not None:
         audits.before()
-    conclusion, repeatable = _attempt(experiment, settings, fault)
+    conclusion, repeatable, hit = _attempt(experiment, settings, fault)
     starved = bool(conclusion.record.starvation) and conclusion.result().verdict == UNKNOWN
     if repeated := may_repeat and repeatable and starved:
         progress.report(f"{conclusion.record.starvation}; trying once more")
         conclusion = _choose_attempt(conclusion, _attempt(experiment, settings, fault)[0])
     if audits is not None and conclusion.record.injected:
-        conclusion = conclusion.with_audit(audits.after())
+        conclusion = conclusion.with_audit(audits.after(hit))
     return replace(conclusion.result(), repeated=repeated)
 
 
@@ -57,8 +57,8 @@ def _choose_attempt(first: Conclusion, second: Conclusion) -> Conclusion:
     return second.with_note(Check(name="first-attempt", verdict=UNKNOWN, message=starved.reason, affects_verdict=False))
 
 
-def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Conclusion, bool]:
-    """Run the experiment once. Return what it has shown, and whether it is safe to run it again."""
+def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Conclusion, bool, set[str] | None]:
+    """Run the experiment once. Return what it has shown, whether it may run again, and `hit` for the audits."""
     try:
         experiment_run = preparation.open_run(experiment, settings, fault)
     except (ClusterError, Unreadable, ProfileError, ValueError) as error:
@@ -70,7 +70,11 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             variant=experiment.target,
             verdict=UNKNOWN,
         )
-        return Conclusion(not_started, ExperimentRecord(refusals=(f"not started: preflight failed: {error}",))), False
+        return (
+            Conclusion(not_started, ExperimentRecord(refusals=(f"not started: preflight failed: {error}",))),
+            False,
+            None,
+        )
     block = MeasuredBlock(experiment_run)
     with block.opened():
         block.prepare()
@@ -81,4 +85,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
     conclusion = block.conclusion()
     built_in = catalogue.is_built_in(fault)  # the actions of a user's own file may not be repeatable
     record = conclusion.record
-    return conclusion, built_in and experiment_run.recovered and not record.problems and record.stop is None
+    repeatable = built_in and experiment_run.recovered and not record.problems and record.stop is None
+    hit = {str(app) for app in experiment_run.context.applications}
+    hit.update(uid for footprint in experiment_run.injection.footprints for uid in footprint.uids)
+    return conclusion, repeatable, hit if fault.hits_only_pods else None

@@ -52,6 +52,8 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     overlaps: list[str] = []  # the pods that Kubernetes may run beside their successors, on one volume
     warning: str = ""  # about NetworkPolicies that may keep its probe pods out
     not_applicable: str = ""  # why this cluster cannot have the fault at all
+    lacks_rights: bool = False
+    is_unhealthy: bool = False  # something in its blast radius is unhealthy already
 
 
 def names_file(name: str) -> bool:
@@ -141,12 +143,15 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
     action = ""
     undo = ""
     warning = ""
+    refusal: preparation.NotStartedError | None = None
     try:
         with reporting_crashes():
             preparation.check(experiment_run)
             if probes:
                 preflight.check(experiment_run, Measurement())
+            preparation.require_health(experiment_run)
     except preparation.NotStartedError as error:
+        refusal = error
         refusals.append(str(error))
     if not experiment_run.not_applicable and not preparation.beyond_namespace(experiment_run.context, fault):
         try:
@@ -177,6 +182,8 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
         blast_radius=radius.describe(),
         overlaps=radius.overlaps,
         not_applicable=experiment_run.not_applicable,
+        lacks_rights=isinstance(refusal, preparation.MissingRightsError),
+        is_unhealthy=isinstance(refusal, preparation.UnhealthyError),
     )
 
 

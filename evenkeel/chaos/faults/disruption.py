@@ -35,6 +35,8 @@ class Disruption:
     """A function that returns the sets of pods that fail at the same time. It may raise `ClusterError`."""
     namespaces: Callable[[Victim], Collection[str]] = victim_namespaces
     """A function that returns the namespaces that the fault changes. Disruption must be permitted in each."""
+    only_pods: bool = False
+    """Whether nodes and the control plane are left alone, although the fault needs rights beyond one namespace."""
     total_loss: str = ""
     """What the fault takes down entirely, if anything. The profile must then list it under `disruption.beyond`."""
     stopped_probes: Set[str] = frozenset()

@@ -48,14 +48,16 @@ steady-state-hypothesis:
         func: count_min_pods
         arguments: {ns: "$${app_namespace}", label_selector: "$${app_selector}", min_count: "$${app_replicas}"}
 $rest""")
-_CALL_OF_EVENKEEL = Template("""\
+_NODE_PROBE = f"""\
     - type: probe
-      name: $node_probe
+      name: {NODE_PROBE}
       tolerance: true
       provider:
         type: python
         module: chaosk8s.node.probes
         func: all_nodes_must_be_ready_to_schedule
+"""
+_CALL_OF_EVENKEEL = Template("""\
 method:
   - type: action
     name: $name
@@ -114,14 +116,14 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     preflight_timeout_s: float = 30.0  # the wait for a healthy cluster
 
 
-def to_yaml(experiment: Experiment, description: str, action: Action | None = None) -> str:
+def to_yaml(experiment: Experiment, description: str, action: Action | None, *, checks_nodes: bool) -> str:
     """Return the YAML text of an experiment file. Arguments that have their default value are omitted."""
     arguments = msgspec.to_builtins(experiment)
     title = arguments.pop("title")
     values = {"name": arguments.pop("name"), "arguments": _one_line(arguments)}
     if action is None:
-        hypothesis = "The application runs all of its replicas, and every node is Ready"
-        rest = _CALL_OF_EVENKEEL.substitute(values, node_probe=NODE_PROBE)
+        hypothesis = "The application runs all of its replicas" + (", and every node is Ready" if checks_nodes else "")
+        rest = (_NODE_PROBE if checks_nodes else "") + _CALL_OF_EVENKEEL.substitute(values)
     else:
         hypothesis = "The application runs the replicas that are expected during the fault"
         rest = _ACTION.substitute(

@@ -35,7 +35,7 @@ def render(fault: Fault) -> str:
         healthy_within_s=fault.timing.healthy_within_s,
         settle_s=fault.timing.settle_s,
     )
-    return to_yaml(experiment, description(fault), fault.toolkit_action)
+    return to_yaml(experiment, description(fault), fault.toolkit_action, checks_nodes=not fault.hits_only_pods)
 
 
 def document(fault: Fault) -> dict[str, Any]:

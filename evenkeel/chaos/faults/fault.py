@@ -117,6 +117,11 @@ class Fault(ABC):
         """Whether its outage may be over by the time it is proven."""
         return self.persistence is None or not self.persistence.keeps_disrupting
 
+    @property
+    def hits_only_pods(self) -> bool:
+        """Whether nodes and the control plane are outside its blast radius, so that their health is not checked."""
+        return self.requirements.namespaced or self.disruption.only_pods
+
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the victim for one of `targets`, without changing the cluster.

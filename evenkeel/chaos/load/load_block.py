@@ -14,6 +14,7 @@ from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.changes.observed import ObservedChange
+from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.result import PASS
@@ -60,6 +61,7 @@ class ScenarioBlock(_LoadBlock):
         change = ObservedChange()
         change.id = name
         change.requirements = Requirements(permissions=permissions)
+        change.disruption = Disruption(only_pods=True)
         change.finish = None  # the scenario's figures are its proof
         experiment = Experiment(name=name, fault=name, target="")
         super().__init__(preparation.open_run(experiment, replace(settings, app=(), on=None), change))

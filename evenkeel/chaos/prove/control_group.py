@@ -21,8 +21,17 @@ MIN_BYSTANDER_FAILURES = 5
 def members(trial: Trial, application: Application) -> list[Requests]:
     """Return the requests that the fault should not affect. Those to the cluster's DNS have no service."""
     affected = application.affected(trial.fault)
+    for name in application.services.keys() - affected if not trial.fault.hits_nodes else ():
+        if _was_redeployed(trial, name):
+            affected |= application.callers_of(name)
     probed = [each for each in trial.requests if not each.is_users and each.service not in affected]
     return [each for each in probed if each.service or not trial.fault.hits_nodes]
+
+
+def _was_redeployed(trial: Trial, service: str) -> bool:
+    """Return whether somebody replaced pods of the service, or added one that crashes. Its failures are then theirs."""
+    was_deleted = any(trial.injected < pod.deleted <= trial.ended for pod in trial.pods_of(service))
+    return any(was_deleted or pod.restarts for pod in trial.new_pods(service))
 
 
 def overload(trial: Trial, application: Application) -> str:

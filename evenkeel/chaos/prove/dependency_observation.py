@@ -87,7 +87,7 @@ def _sample_nodes(cluster: Cluster) -> ConnectionSamples:
     session.guard.begin()
     session.acquire_lease(rest)
     try:
-        nodes = [node.name for node in rest.items("/api/v1/nodes", Node)]
+        nodes = [node.name for node in rest.items("/api/v1/nodes", Node) if node.ready]
         return sample_connections(partial(_run_script, cluster), nodes, PERIOD_S)
     finally:
         session.clean_up()

@@ -37,6 +37,14 @@ class Estimates:
     application: Application
     loads: Mapping[str, Load]  # by the reference of each workload whose usage is known
 
+    def with_degraded(self, reasons: Mapping[str, str]) -> Estimates:
+        """Return the estimates in which the named services are degraded, each for its reason."""
+        services = {
+            name: dataclasses.replace(service, degraded_reason=reasons.get(name, ""))
+            for name, service in self.application.services.items()
+        }
+        return dataclasses.replace(self, application=dataclasses.replace(self.application, services=services))
+
 
 def estimate(
     settings: Settings,

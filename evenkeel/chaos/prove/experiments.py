@@ -29,7 +29,6 @@ from evenkeel.kube.rest import Rest
 
 MAX_PROBED_SERVICES = 30  # each has up to two routes, and a probe pod has at most 64 targets
 OBSERVATION_FACTOR = 2.0  # over the estimate, so that a recovery which refutes it is still seen
-PREFLIGHT_TIMEOUT_S = 5.0  # the caller has waited for a healthy cluster
 CALLER_HEALTHY_WITHIN_S = 60.0  # for a container that has restarted twice
 NO_ENDPOINTS = {"spec": {"selector": {"evenkeel.dev/away": "true"}}}
 """A patch that leaves a Service without endpoints. Unlike scaling to zero, it can't lose the pods' data."""
@@ -54,6 +53,11 @@ class Prepared(NamedTuple):
     experiment: Experiment
     settings: Settings
     fault: Fault
+
+
+def is_namespaced(kind: Kind) -> bool:
+    """Return whether a fault of this kind needs no rights beyond the application's namespace."""
+    return runner.find_experiment(*FAULTS[kind])[1].requirements.namespaced
 
 
 def needs_own_probes(planned: PlannedFault, settings: Settings) -> bool:
@@ -86,9 +90,9 @@ def prepare(
     if needs_own_probes(planned, settings):
         names = dict.fromkeys([*hit, *(each.service for each in planned.subjects), *apps])
         probed = [apps[name] for name in names if apps[name].service or name in planned.targets]
-        if planned.hits_nodes:  # a service that fails already would leave all the others without a baseline
-            failing = [apps.get(name) for name in application.failing]
-            probed = [app for app in probed if app not in failing] or probed
+        # A service that fails already would leave all the others without a baseline.
+        failing = [apps.get(name) for name in application.failing if name not in planned.targets]
+        probed = [app for app in probed if app not in failing] or probed
         settings = replace(settings, app=tuple(probed[:MAX_PROBED_SERVICES]))
     else:
         settings = replace(settings, app=tuple(apps[name] for name in hit))
@@ -133,16 +137,28 @@ def _timed(experiment: Experiment, planned: PlannedFault, settings: Settings, re
     )
 
 
-def dry_run(application: Application, planned: PlannedFault, settings: Settings) -> runner.Plan:
-    """Return what the fault would hit, and why it would be refused. Raises `ClusterError` or `ProfileError`."""
+def dry_run(application: Application, planned: PlannedFault, settings: Settings, *, may_wait: bool) -> runner.Plan:
+    """Return what the fault would hit, and why it would be refused. It `may_wait` for a healthy blast radius.
+
+    Raises `ClusterError` or `ProfileError`.
+    """
     probes = needs_own_probes(planned, settings)
     plans = [
-        runner.dry_run(replace(experiment, preflight_timeout_s=PREFLIGHT_TIMEOUT_S), own, fault, probes=probes)
+        runner.dry_run(
+            experiment if may_wait else replace(experiment, preflight_timeout_s=0), own, fault, probes=probes
+        )
         for experiment, own, fault in prepare(application, planned, settings)
+    ]
+    endangered = [  # one more lost pod may cost it its quorum
+        f"{name} is degraded already ({service.degraded_reason}) and would lose another pod; repair it first"
+        for name, service in application.services.items()
+        if service.degraded_reason and service.nodes & application.nodes_of(planned)
     ]
     return replace(
         plans[0],
-        refusals=[refusal for plan in plans for refusal in plan.refusals],
+        refusals=[*(refusal for plan in plans for refusal in plan.refusals), *endangered],
+        lacks_rights=any(plan.lacks_rights for plan in plans),
+        is_unhealthy=any(plan.is_unhealthy for plan in plans),
         blast_radius=list(dict.fromkeys(service for plan in plans for service in plan.blast_radius)),
         overlaps=[overlap for plan in plans for overlap in plan.overlaps],
     )

@@ -19,7 +19,7 @@ from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.verdict import with_checks
 from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, strengths
 from evenkeel.chaos.prove.comparison import CellOutcome
-from evenkeel.chaos.prove.model import Application, Call, PlannedFault, own_target
+from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
 from evenkeel.chaos.prove.trial import Sighting, Trial
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
@@ -201,9 +201,9 @@ class Findings:
             return
         is_waived = any(limits.is_accepted_doubt(application, each) for each in cells)
         doubts = [] if is_waived else [each.doubt for each in cells]
-        if subject.stage is Stage.AWAY_AT_START:
-            doubts = [self._doubt_about_start(application, trial, application.call(subject))]
         omission = coverage.omission(application, trial, subject, self._results[-1], doubts)
+        if subject.stage is Stage.AWAY_AT_START and not (omission and omission.omission is Omission.NOT_MEASURED):
+            omission = self._doubt_about_start(application, trial, subject) or omission
         verdicts = [self._results[-1].verdict, *([Verdict.WAIVED] if is_waived else [])]
         for earlier in self.suspected.pop(subject, []):
             again = next((each for each in seen if _is_same(each.weakness, earlier.weakness)), None)
@@ -237,14 +237,20 @@ class Findings:
             )
         self._skip_pointless(application, trial, subject)
 
-    def _doubt_about_start(self, application: Application, trial: Trial, call: Call) -> str:
+    def _doubt_about_start(self, application: Application, trial: Trial, subject: Subject) -> Untested | None:
+        call = application.call(subject)
         if causes.has_started(trial, call.caller):
-            return ""
+            return None
         if not causes.started_without(trial, application, call):
-            return "the dependency came back before a new pod had time to start"
-        if call.ends not in self._served:
-            return "a new pod did not start, and no silence has shown whether it can serve alone"
-        return ""
+            return Untested(
+                subject, Omission.NOT_MEASURED, "the dependency came back before a new pod had time to start"
+            )
+        if call.ends in self._served:
+            return None
+        if reason := application.unavailable.get(Stage.SILENT):
+            return Untested(subject, Omission.NOT_APPLICABLE, reason)
+        reason = "a new pod did not start, and no silence has shown whether it can serve alone"
+        return Untested(subject, Omission.NOT_MEASURED, reason)
 
     def _may_be_of_rival(self, earlier: Sighting, *, is_clear: bool) -> bool:
         """Note whether a target of a shared fault showed nothing alone. Return whether a rival may be to blame."""

@@ -1,26 +1,74 @@
-"""Waits for a healthy application between faults, and restarts a service that a fault has left broken."""
+"""Finds the services that are degraded already, waits for those that a fault has hit, and restarts broken ones."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import time
+from collections.abc import Callable, Mapping, Sequence
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import Application
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import consent
+from evenkeel.chaos.result import parse_timestamp
 from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.blast_radius import Footprint, read_affected
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest
 
 POLL_S = 0.5
 RESTART_TIMEOUT_S = 180.0  # for each pod
+MAX_START_S = 120.0
+CRASH_LOOP_RESTARTS = 3
+CRASH_LOOP_UPTIME_S = 60.0
+STARTING_REASONS = ("ContainerCreating", "PodInitializing")
 
 
-def problems(settings: Settings, applications: Sequence[Application], timeout_s: float) -> list[str]:
+def degraded(settings: Settings, applications: Mapping[str, Application]) -> dict[str, str]:
+    """Return `degradation` for those of the named applications that have one. Raises `ClusterError`."""
+    context = _context(settings, ())
+    reasons = {}
+    for name, app in applications.items():
+        workload = context.about(app).workload()
+        pods = context.about(app).app_pods(workload.spec.selector)
+        if reason := degradation(desired_replicas(workload), pods, time.time()):
+            reasons[name] = reason
+    return reasons
+
+
+def degradation(replicas: int, pods: Sequence[Pod], now: float) -> str:
+    """Return why a workload is not worth waiting for at the Unix time `now`; empty if it is healthy or starting."""
+    for pod in pods:
+        if not pod.metadata.deletion_timestamp and (state := _stuck_state(pod, now)):
+            return f"pod {pod.name} {state}"
+    is_changing = not all(pod.ready for pod in pods)  # a StatefulSet creates one pod after the other
+    return f"only {len(pods)} of its {replicas} pods exist" if len(pods) < replicas and not is_changing else ""
+
+
+def _stuck_state(pod: Pod, now: float) -> str:
+    for container in (*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ())):
+        if container.state.waiting and container.state.waiting.reason not in STARTING_REASONS:
+            return f"is in {container.state.waiting.reason}"
+        crashed = container.last_state.terminated and container.last_state.terminated.finished_at
+        is_recent = crashed and now - parse_timestamp(crashed) < CRASH_LOOP_UPTIME_S
+        if is_recent and container.restart_count >= CRASH_LOOP_RESTARTS:  # it may be Ready between two crashes
+            return "keeps restarting"
+    if any(
+        (condition.type, condition.status) == ("PodScheduled", "False") for condition in pod.status.conditions or ()
+    ):
+        return "can't be scheduled"
+    created = pod.metadata.creation_timestamp
+    is_starting = created and now - parse_timestamp(created) < MAX_START_S and not pod.restarts
+    return "" if pod.ready or is_starting else "is not Ready"
+
+
+def problems(
+    settings: Settings, applications: Sequence[Application], timeout_s: float, *, only_pods: bool
+) -> list[str]:
     """Return what is still unhealthy after up to `timeout_s` seconds. Raises `ClusterError`."""
     context = _context(settings, applications)
+    context.only_pods = only_pods
     unhealthy: list[str] = []
     for _ in attempts(timeout_s, POLL_S):
         if not (unhealthy := context.health_problems()):

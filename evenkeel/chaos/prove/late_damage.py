@@ -28,10 +28,13 @@ class LateDamage:
         self._repairer = repairer
         self._latest: dict[str, _Disturbance] = {}
         self._is_overloaded = False
+        self._bystanders: set[str] = set()  # those that began to fail with the latest fault, and their callers
 
     def note(self, application: Application, trial: Trial, experiment: int) -> None:
         """Remember a fault, by its index among the experiments."""
         self._is_overloaded = bool(control_group.overload(trial, application))
+        suspects = (sighting.weakness.service for sighting in control_group.bystanders(trial, application))
+        self._bystanders = {caller for name in suspects for caller in application.callers_of(name)}
         for target in trial.fault.targets:
             for service in application.affected(trial.fault, target):
                 subject = trial.fault.subject_for(target, service)
@@ -43,7 +46,8 @@ class LateDamage:
         After an overload nothing is done, because healthy services fail too and a restart adds load.
         """
         traffic = self._repairer.traffic
-        if self._is_overloaded or not (failing := traffic.failing() - self._repairer.broken):
+        failing = (traffic.failing() - self._repairer.broken) & {*self._latest, *self._bystanders}
+        if self._is_overloaded or not failing:
             return
         traffic.wait_until_steady(failing, CURE_TIMEOUT_S)
         requests = {each.service: each for each in traffic.requests() if each.service in failing and each.is_failing}

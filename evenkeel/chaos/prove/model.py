@@ -36,6 +36,7 @@ class Service:
     start_s: float = 0.0
     stop_s: float = 0.0
     eviction_s: float = 0.0  # how long a pod stays bound to an unreachable node
+    degraded_reason: str = ""  # what is wrong with its pods for a reason other than the run's faults
 
     @property
     def kind(self) -> str:
@@ -55,6 +56,8 @@ class Service:
         row = self.row
         if row.down_reason:
             return f"it is down already ({row.down_reason}); repair it first"
+        if self.degraded_reason:
+            return f"it is degraded already ({self.degraded_reason}); repair it first"
         if len(row.workloads) != 1 or self.kind not in WORKLOAD_KINDS:
             backends = ", ".join(row.workloads) or "no workload"
             return f"a fault needs exactly one workload ({', '.join(WORKLOAD_KINDS)}), and behind it is {backends}"
@@ -102,6 +105,7 @@ class Application:
     detection_s: float = 0.0  # until a failed node is marked unreachable
     max_starts: int = MAX_TARGETS  # the most workloads that may start pods at once
     failing: frozenset[str] = frozenset()  # the services whose requests fail without a fault
+    unavailable: Mapping[Kind, str] = field(default_factory=dict)  # why this cluster or account has no such fault
     debt: Debt = field(default_factory=Debt, compare=False)  # the outages that the baseline accepts
 
     def subjects(self) -> list[Subject]:

@@ -26,6 +26,7 @@ from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.clients.probes import user_probes
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
+from evenkeel.chaos.context import application as workloads
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -39,7 +40,7 @@ from evenkeel.chaos.prove.late_damage import LAST_WATCH_S, LateDamage
 from evenkeel.chaos.prove.model import Application, Plan, PlannedFault
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.replanning import Replanner
-from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.scope import Scope, rights_advice
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import Sighting
 from evenkeel.chaos.prove.urgency import current_results
@@ -94,11 +95,20 @@ class PlanRun:
         self._start_s: dict[str, float] = {}  # a pod that a fault has made unready seems to have started only then
         self._stop_s: dict[str, float] = {}  # no manifest shows that a program ignores SIGTERM
         self._peaks: RecordedUsage | None = None
+        self._degraded: dict[str, str] = {}
+        self._disturbed_until: dict[str, float] = {}
         self.estimates = self._estimate()
         scope.check(self.estimates.application)
+        services = self.estimates.application.services
+        # What is down now gets no requests, so it stays untested even if it is Ready between two crashes.
+        self._degraded = {
+            name: service.row.down_reason for name, service in services.items() if service.row.down_reason
+        }
+        self._set_aside_degraded(services)
         self._check_probed_services()
         self._earlier = recording.earlier_results(self.estimates.snapshot, settings)
-        self._replanner = Replanner(settings, deadline, self._earlier, scope.required)
+        advice = rights_advice(settings, scope, self.estimates.application)
+        self._replanner = Replanner(settings, deadline, self._earlier, scope.required, advice)
         self._traffic = Traffic(settings, self.estimates.application)
         self._repairer = Repairer(settings, self._traffic, lambda: self._replanner.remaining_s > 0)
         self._executor = Executor(self._traffic, self._repairer)
@@ -115,12 +125,15 @@ class PlanRun:
             for name, each in application.services.items()
         }
         max_starts = max(1, application.max_starts >> self.findings.overloads)
-        return dataclasses.replace(application, services=services, max_starts=max_starts)
+        return dataclasses.replace(
+            application, services=services, max_starts=max_starts, unavailable=self._replanner.unavailable
+        )
 
     @property
     def problems(self) -> list[str]:
         """What the run has left broken."""
-        broken = sorted(filter(None, self._repairer.broken | self._repairer.stalled))
+        unrelated = {*self._degraded, *(self._repairer.broken_before or ())}
+        broken = sorted(filter(None, (self._repairer.broken - unrelated) | self._repairer.stalled))
         if broken and any(each.starvation for each in self.findings.experiments[-1:]):
             return [*self._repairer.problems, f"Still failing in the overloaded cluster: {', '.join(broken)}."]
         return [*self._repairer.problems, *(f"{name} still fails, and needs your attention" for name in broken)]
@@ -131,7 +144,7 @@ class PlanRun:
         Raises:
             RefusedError: Disruption of this cluster is not permitted.
         """
-        if read_only:
+        if read_only or not self._apps(self.estimates.application.services):
             self._observe(replace(self.settings, allow_disruption=False))
         else:
             preparation.require_permission(self.settings)
@@ -168,7 +181,7 @@ class PlanRun:
             if reason := self._reason_to_stop(result):
                 return reason
             self._suspect_late_damage()
-            if problems := self._health_problems():  # they would make each dry run refuse its fault
+            if problems := self._health_problems(fault):
                 self._repairer.note_end()
                 unhealthy = f"the cluster is not healthy: {'; '.join(problems)}; repair that, and run this again"
                 return OVERLOADED if result.starvation else unhealthy
@@ -184,14 +197,41 @@ class PlanRun:
 
     def _suspect_late_damage(self) -> bool:
         """Add what has broken since it recovered from a fault, and return whether anything has."""
+        self._set_aside_degraded(self._changed_by_others())
+        self._traffic.ignored.update(self._degraded)
         late = list(self._late_damage.sightings(self.application))
         self.findings.suspect(self.application, late)
         return bool(late)
 
-    def _health_problems(self) -> list[str]:
-        services = [each for name, each in self.application.services.items() if name not in self._repairer.broken]
-        apps = [service.app for service in services if not service.unsupported_reason]
-        return health.problems(self.settings, apps, HEALTH_TIMEOUT_S)
+    def _changed_by_others(self) -> set[str]:
+        """Return the services whose unready pods have all appeared while no fault was disturbing them."""
+        suspects = {
+            name
+            for pod in self._traffic.pods()
+            if not pod.is_ready and pod.deleted == inf
+            for name in pod.services
+            if pod.created <= self._disturbed_until.get(name, -inf) and (pod.ready or name in self._disturbed_until)
+        }
+        return self._traffic.unready() - suspects - self._repairer.restarted
+
+    def _set_aside_degraded(self, names: Collection[str]) -> None:
+        """Stop testing, awaiting and restarting those of the services that are degraded."""
+        if apps := self._apps(names):
+            self._degraded |= health.degraded(self.settings, apps)
+            self.estimates = self.estimates.with_degraded(self._degraded)
+
+    def _apps(self, names: Collection[str]) -> dict[str, workloads.Application]:
+        services = self.estimates.application.services.items()
+        return {name: service.app for name, service in services if name in names and not service.unsupported_reason}
+
+    def _health_problems(self, fault: PlannedFault) -> list[str]:
+        """Wait for the blast radius of a fault to be healthy, and return what is not."""
+        apps = self._apps(self._blast_radius(fault) - self._repairer.broken)
+        return health.problems(self.settings, list(apps.values()), HEALTH_TIMEOUT_S, only_pods=not fault.hits_nodes)
+
+    def _blast_radius(self, fault: PlannedFault) -> set[str]:
+        application = self.application
+        return set(application.services) if fault.hits_nodes else application.affected(fault)
 
     def _plan_again(self, latest: PlannedFault) -> None:
         self._replanner.separate(self.findings.alone)
@@ -227,7 +267,8 @@ class PlanRun:
 
     def _estimate(self) -> estimation.Estimates:
         outcomes = list(self.findings.calls.values())
-        return estimation.estimate(self.settings, self.scope, self.observations, outcomes, self._read_peaks)
+        estimates = estimation.estimate(self.settings, self.scope, self.observations, outcomes, self._read_peaks)
+        return estimates.with_degraded(self._degraded)
 
     def _read_peaks(self, snapshot: Snapshot) -> RecordedUsage:
         """Return last week's peaks. They are read once, so that the run's own traffic does not raise them."""
@@ -263,6 +304,8 @@ class PlanRun:
             watch_s=max((each.watch_s for each in suspected), default=0.0),
         )
         result = with_checks(result, list(peak_load.checks(offered, result)))
+        if result.injected:
+            self._disturbed_until |= dict.fromkeys(self._blast_radius(fault), time.monotonic())
         known = len(self.findings.weaknesses)
         self.findings.add(application, fault, result, trial)
         results = self.findings.experiments

@@ -73,8 +73,8 @@ def _options(
         try:
             targets = targets_for(application, subject)
         except UnsupportedError as error:
-            is_down = subject.service in application.services and application.services[subject.service].row.down_reason
-            untested.append(Untested(subject, Omission.REFUSED if is_down else Omission.UNSUPPORTED, str(error)))
+            omission = Omission.REFUSED if _awaits_repair(application, subject.service) else Omission.UNSUPPORTED
+            untested.append(Untested(subject, omission, str(error)))
             continue
         if reason := constraints.unavailable.get(subject.kind):
             untested.append(Untested(subject, Omission.NOT_APPLICABLE, reason))
@@ -83,3 +83,11 @@ def _options(
         else:
             untested.append(Untested(subject, *refused[Aim(subject.kind, targets[0])]))
     return options, untested
+
+
+def _awaits_repair(application: Application, name: str) -> bool:
+    """Return whether a part of the application is broken. A workload without a Service or a known call is no part."""
+    service = application.services.get(name)
+    if service is None or not (service.row.down_reason or service.degraded_reason):
+        return False
+    return service.row.probed_as != "" or any(name in call.ends for call in application.calls)

@@ -37,13 +37,16 @@ class Repairer:
     was_interrupted: Callable[[], bool] = lambda: False
     rolled_out: Collection[str] = ()  # the plan replaces their pods anyway, so they may be restarted while healthy
     broken: set[str] = field(default_factory=set)  # the services that nothing could cure, so that nobody waits for them
+    broken_before: set[str] | None = None  # those of them that have failed since before the first fault
     stalled: set[str] = field(default_factory=set)  # the journeys whose work is not done any more
+    restarted: set[str] = field(default_factory=set)
     problems: list[str] = field(default_factory=list)
     undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
 
     def note_baseline(self, requests: Iterable[Requests]) -> None:
         """Count as broken what fails before a fault, and no longer what has recovered."""
         self.broken = {each.service for each in requests if each.is_failing} | (self.broken & self.traffic.unready())
+        self.broken_before = self.broken & (self.broken if self.broken_before is None else self.broken_before)
 
     def note_end(self) -> None:
         """Count as broken what keeps failing at the end of the run. A pod may just be starting."""
@@ -95,7 +98,7 @@ class Repairer:
         """Restart the stuck services and what they call, one after another. Return whom each attempt has cured."""
         cured: dict[str, set[str]] = {}
         roots = [name for name in stuck if application.is_root(name, stuck)]
-        for name in self._candidates(application.nearest_first(roots), restarted):
+        for name in self._candidates(application.nearest_first(roots), {*restarted, *application.failing}):
             if not (left := stuck.difference(*cured.values())):
                 break
             if not self._try_restart(application, name):
@@ -122,7 +125,7 @@ class Repairer:
         resumed: dict[str, str] = {}
         callers = _curable(application, trial.fault)
         workers_first = sorted(callers, key=lambda name: (bool(application.services[name].app.service), name))
-        for name in self._candidates(workers_first, trial.restarted):
+        for name in self._candidates(workers_first, {*trial.restarted, *application.failing}):
             if not stalled or not self._try_restart(application, name):
                 break
             resumed |= dict.fromkeys(stalled - self.traffic.stalled({each: samples[each] for each in stalled}), name)
@@ -130,19 +133,21 @@ class Repairer:
         self.stalled |= stalled
         return resumed
 
-    def _candidates(self, names: Iterable[str], restarted: Collection[str]) -> Iterator[str]:
+    def _candidates(self, names: Iterable[str], spared: Collection[str]) -> Iterator[str]:
         """Yield the services that may be restarted although they look healthy, until the deadline."""
         for name in names:
-            if name in self.rolled_out and name not in restarted and self.has_time():
+            if name in self.rolled_out and name not in spared and self.has_time():
                 yield name
 
     def _try_restart(self, application: Application, name: str) -> bool:
         """Restart a service, and the callers that don't survive that. Return whether all have been restarted."""
         progress.report(f"restarting {name}, to see whether that helps")
         callers = [call.caller for call in application.calls if call.breaks_caller and call.dependency == name]
-        return all(self._restart(application, each) for each in (name, *callers))
+        testable = [caller for caller in callers if not application.services[caller].unsupported_reason]
+        return all(self._restart(application, each) for each in (name, *testable))
 
     def _restart(self, application: Application, name: str) -> bool:
+        self.restarted.add(name)
         try:
             health.restart(self.settings, application.services[name].app, self.was_interrupted)
         except ClusterError as error:

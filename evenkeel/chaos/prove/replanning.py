@@ -14,12 +14,19 @@ from evenkeel.chaos.prove.model import Aim, Application, Kind, Plan, PlannedFaul
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.urgency import current_results
 
+NODES = ""  # among the names of services
+
 
 class Replanner:
     """Makes plans that end by `deadline` on the monotonic clock. `earlier` has the results of earlier runs."""
 
     def __init__(
-        self, settings: Settings, deadline: float, earlier: Sequence[Tested], required: Collection[Kind] = ()
+        self,
+        settings: Settings,
+        deadline: float,
+        earlier: Sequence[Tested],
+        required: Collection[Kind],
+        rights_advice: str,
     ) -> None:
         self._settings = settings
         self._deadline = deadline
@@ -27,7 +34,9 @@ class Replanner:
         self._required = required
         self._due = set(required)
         self._refused: dict[Aim, tuple[Omission, str]] = {}
-        self._unavailable: dict[Kind, str] = {}
+        self.unavailable: dict[Kind, str] = {}
+        self._rights_advice = rights_advice
+        self._unhealthy = {NODES}  # no dry run waits for these services again, nor for nodes that were never healthy
         self._alone: set[Subject] = set()
         self._slowdowns: dict[Kind, float] = {}
         self._dry_runs: dict[tuple[Aim, ...], runner.Plan] = {}
@@ -56,7 +65,7 @@ class Replanner:
             constraints = Constraints(
                 seconds=self.remaining_s,
                 refused=self._refused,
-                unavailable=self._unavailable,
+                unavailable=self.unavailable,
                 alone=self._alone,
                 first=first,
                 required=self._required,
@@ -76,14 +85,27 @@ class Replanner:
         """Exclude what this cluster does not offer, so that more time is not suggested as the remedy for it."""
         faults = make_plan(application, subjects, Constraints()).faults
         for kind, fault in {fault.kind: fault for fault in reversed(faults)}.items():
-            if reason := self.dry_run(application, fault).not_applicable:
-                self._unavailable[kind] = reason
+            dry_run = self.dry_run(application, fault)
+            if dry_run.not_applicable:
+                self.unavailable[kind] = dry_run.not_applicable
+            elif dry_run.lacks_rights and not experiments.is_namespaced(kind):  # other rights depend on the workload
+                self.unavailable[kind] = self._rights_advice
 
     def dry_run(self, application: Application, fault: PlannedFault) -> runner.Plan:
         """Return the fault's dry run, which is kept until the next fault has run."""
         aims = tuple(fault.aims)
         if aims not in self._dry_runs:
-            self._dry_runs[aims] = experiments.dry_run(application, fault, self._settings)
+            hit = (
+                {NODES}
+                if fault.hits_nodes
+                else {name for target in fault.targets for name in application.origins(fault, target)}
+            )
+            dry_run = experiments.dry_run(application, fault, self._settings, may_wait=self._unhealthy.isdisjoint(hit))
+            if dry_run.is_unhealthy:
+                self._unhealthy |= hit
+            elif not dry_run.refusals:
+                self._unhealthy -= hit
+            self._dry_runs[aims] = dry_run
         return self._dry_runs[aims]
 
     def _avoid(self, application: Application, fault: PlannedFault) -> None:
@@ -92,8 +114,10 @@ class Replanner:
         for aim in fault.aims:
             subjects = fault.subjects_of(aim.target)
             dry_run = self.dry_run(application, dataclasses.replace(fault, targets=(aim.target,), subjects=subjects))
-            if dry_run.refusals:
-                accepted = False
+            accepted &= not dry_run.refusals
+            if dry_run.lacks_rights:
+                self._refused[aim] = Omission.NOT_APPLICABLE, self._rights_advice
+            elif dry_run.refusals:
                 omission = Omission.NOT_APPLICABLE if dry_run.not_applicable else Omission.REFUSED
                 self._refused[aim] = omission, "; ".join(dry_run.refusals)
         if accepted:

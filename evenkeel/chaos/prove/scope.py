@@ -11,7 +11,7 @@ from evenkeel.base.result.matrix import Matrix, Row, Scenario
 from evenkeel.base.result.plan import Subject
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
-from evenkeel.chaos.experiment.steps.preparation import BASE_PERMISSIONS
+from evenkeel.chaos.experiment.steps.preparation import BASE_PERMISSIONS, role_command
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.safety import blast_radius, preflight
 from evenkeel.kube.rest import Rest
@@ -40,6 +40,11 @@ class Scope:
     def home_namespaces(self) -> Sequence[str]:
         """The namespaces, or that of the service."""
         return self.namespaces or [self.service.partition("/")[0]]
+
+    @property
+    def stays_inside(self) -> bool:
+        """Whether its scenarios need no access beyond the namespace."""
+        return bool(self.columns) and NAMESPACED_COLUMNS.issuperset(self.columns)
 
     def rows(self, estimates: Matrix) -> list[Row]:
         """Return the rows under test. Raises `UsageError` if there is none."""
@@ -75,8 +80,18 @@ def with_widest_access(settings: Settings, scope: Scope) -> Settings:
     Raises:
         ClusterError: The namespace does not exist, or the cluster can't be opened.
     """
+    return settings if not _may_leave_namespace(settings) or scope.stays_inside else replace(settings, namespace="")
+
+
+def rights_advice(settings: Settings, scope: Scope, application: Application) -> str:
+    """Return the one reason for all that the run may not do, with the remedy. Raises `ClusterError`."""
+    if scope.service and settings.namespace and _may_leave_namespace(settings):
+        return f"this run is confined to {settings.namespace}; leave out -n"
+    apps = [service.app for service in application.services.values() if not service.unsupported_reason]
+    commands = (role_command(apps, namespace, nodes=not scope.stays_inside) for namespace in scope.home_namespaces)
+    return f"this needs more rights; `{'; '.join(commands)}` prints the role"
+
+
+def _may_leave_namespace(settings: Settings) -> bool:
     rest = Rest.for_cluster(settings.open_cluster())
-    stays_inside = bool(scope.columns) and NAMESPACED_COLUMNS.issuperset(scope.columns)
-    if stays_inside or preflight.require_permissions(rest, (*BASE_PERMISSIONS, *blast_radius.PERMISSIONS)):
-        return settings
-    return replace(settings, namespace="")
+    return not preflight.require_permissions(rest, (*BASE_PERMISSIONS, *blast_radius.PERMISSIONS))

@@ -46,6 +46,7 @@ class Traffic:
         self._rows = {alias: name for name, service in self._services.items() for alias in service.aliases}
         probed = [service.app for service in self._services.values() if service.app.service]
         self.context = ExperimentContext(cluster, Rest.for_cluster(cluster), probed)
+        self.ignored: set[str] = set()  # the services that somebody else has broken during the run
         self.targets: Sequence[Target] = ()
         self._journeys = [Journey(reference) for reference in self._profile.journeys]
         self._locust: UserTraffic | None = None
@@ -130,7 +131,7 @@ class Traffic:
         if self._locust is not None:
             history = self._locust.history(self._started)
             found += [Requests(name, replace(history, calls=calls)) for name, calls in by_name(history.calls).items()]
-        return found
+        return [requests for requests in found if requests.service not in self.ignored]
 
     def pods(self) -> list[PodLife]:
         """Return the lives of the application's pods so far."""
@@ -141,7 +142,7 @@ class Traffic:
         """Return the services that have a pod which is neither Ready nor terminating."""
         with self._follower.lock:
             waiting = (pod for pod in self._lives.lives.values() if not pod.is_ready and pod.deleted == inf)
-            return {service for pod in waiting for service in pod.services}
+            return {service for pod in waiting for service in pod.services} - self.ignored
 
     def is_unreachable(self, service: str) -> bool:
         """Return whether new connections to a Service, named NAMESPACE/NAME, are known to fail by now."""

@@ -19,6 +19,8 @@ from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
 
 CONTROL_PLANE_COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
+ACCOUNT = "the kubeconfig's user"
+ASK_FOR_PERMISSION = "ask for a role that allows this"
 
 _NodeOrPod = TypeVar("_NodeOrPod", Node, Pod)
 
@@ -201,7 +203,7 @@ class _Review(msgspec.Struct):
     status: _Allowed = msgspec.field(default_factory=_Allowed)
 
 
-def require_permissions(rest: Rest, needed: Iterable[Permission], confined_to: str = "") -> list[Refusal]:
+def require_permissions(rest: Rest, needed: Iterable[Permission], advice: str = ASK_FOR_PERMISSION) -> list[Refusal]:
     """Return a refusal for each missing permission, by SelfSubjectAccessReview, so that no run fails halfway."""
     refusals: list[Refusal] = []
     for permission in dict.fromkeys(needed):
@@ -219,10 +221,7 @@ def require_permissions(rest: Rest, needed: Iterable[Permission], confined_to: s
             advice = "permissions could not be checked: check the kubeconfig"
             return [*refusals, Refusal("SelfSubjectAccessReview", str(error), advice)]
         if not allowed:
-            advice = "apply what `evenkeel cluster role --fault api` prints (deploy/rbac/disruptor.yaml)"
-            if confined_to:
-                advice = f"ask for the role `edit`, or what `evenkeel cluster role --fault api -n {confined_to}` prints"
-            refusals.append(Refusal("the kubeconfig's user", f"may not {permission}", advice))
+            refusals.append(Refusal(ACCOUNT, f"may not {permission}", advice))
     return refusals
 
 

@@ -179,6 +179,7 @@ def test_a_fault_that_overloaded_the_cluster_once_is_made_up_for() -> None:
 
 def test_each_overload_halves_what_may_start_at_once() -> None:
     plan_run = PlanRun.__new__(PlanRun)
+    plan_run._replanner = Mock(unavailable={})
     plan_run.estimates = Mock(application=dataclasses.replace(PAIR, max_starts=4))
     plan_run._start_s, plan_run._stop_s = {}, {}
     starts = []

@@ -161,6 +161,13 @@ def test_the_outage_of_a_bystander_does_not_become_noise_that_hides_later_ones(
     assert traffic.add_undisturbed.called is is_noise
 
 
+def test_what_no_fault_has_disturbed_is_not_restarted(restarted: list[str]) -> None:
+    running, _ = executor(requests(API, Failing(10)), failing=[API])
+    late = LateDamage(running.repairer)
+    late.note(SHOP, trial(KILL, requests(API)), 0)
+    assert (list(late.sightings(SHOP)), restarted) == ([], [])
+
+
 def test_what_fails_after_an_overload_is_neither_restarted_nor_suspected(restarted: list[str]) -> None:
     running, _ = executor(requests(API, Failing(10)), failing=[API])
     late = LateDamage(running.repairer)

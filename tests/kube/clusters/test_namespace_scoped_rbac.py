@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -54,6 +55,7 @@ def isolated_state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def server() -> Iterator[ApiServer]:
     with apiserver.running() as running:
         running.apply(NODE)
+        running.kubectl("patch", "node", "n0", "--subresource=status", "-p", READY)
         for namespace in ("shop", "bank"):
             running.kubectl("create", "namespace", namespace)
             running.kubectl("-n", namespace, "create", "serviceaccount", "default")
@@ -158,6 +160,20 @@ def test_prove_finds_the_service_in_the_namespace(team: Path) -> None:
     assert result.returncode == 0, result.stdout + result.stderr
 
 
+def test_what_edit_may_not_do_is_listed_once_with_a_role_that_allows_it(
+    server: ApiServer, team: Path, tmp_path: Path
+) -> None:
+    prove = "prove -n shop --context test --accept-outage --dry-run"
+    result = evenkeel(team, prove)
+    assert result.returncode == 0, result.stdout + result.stderr
+    [command] = re.findall("`evenkeel (cluster role .*?)`", " ".join(result.stdout.split()))
+    server.apply(evenkeel(team, command).stdout)
+    token = server.kubectl("-n", "evenkeel", "create", "token", "evenkeel-disruptor").strip()
+    result = evenkeel(server.write_kubeconfig(tmp_path / "config", {"token": token}), prove)
+    assert "kill one pod" in result.stdout, result.stdout + result.stderr
+    assert not re.search("cluster role|may not|forbidden", " ".join(result.stdout.split()))
+
+
 def test_an_unnamed_context_and_another_namespace_are_not_disrupted(team: Path, admin: Path) -> None:
     assert "not permitted" in evenkeel(team, "prove --fault F-01 -n shop --app web --allow-disruption").stdout
     result = evenkeel(admin, "prove --fault F-01 --context test -n bank --app shop/web --allow-disruption")
@@ -167,7 +183,7 @@ def test_an_unnamed_context_and_another_namespace_are_not_disrupted(team: Path, 
 
 def test_printed_role_is_sufficient_and_namespace_scoped(server: ApiServer, team: Path, tmp_path: Path) -> None:
     manifests = evenkeel(team, "cluster role --fault api -n shop").stdout
-    assert "ClusterRole" not in manifests
+    assert "\nkind: ClusterRole" not in manifests
     assert "kind: Namespace" not in manifests
     server.apply(manifests)
     token = server.kubectl("-n", "shop", "create", "token", "evenkeel-disruptor").strip()

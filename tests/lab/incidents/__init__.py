@@ -15,6 +15,7 @@ import yaml
 from evenkeel.lab import image_import
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.lab import Lab
+from tests.lab import team
 from tests.lab.example import kubectl
 
 FOLDER = Path(__file__).parent
@@ -83,6 +84,7 @@ def remove(lab: Lab) -> None:
 def installed(lab: Lab, cases: Collection[str], variant: str) -> Iterator[None]:
     try:
         install(lab, cases, variant)
-        yield
+        with team.broken_workload(lab, NAMESPACE):
+            yield
     finally:
         remove(lab)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import NamedTuple
 from xml.etree import ElementTree
@@ -14,7 +14,8 @@ from evenkeel.base.result import model
 from evenkeel.base.result.plan import PlanResult, Weakness
 from tests.lab import incidents
 
-OPTIONS = ("--cluster=lab", "--allow-disruption", "--accept-outage")
+ADMINISTRATOR = ("--cluster=lab",)
+OPTIONS = ("--allow-disruption", "--accept-outage")
 TIMEOUT_S = 2400
 
 
@@ -39,15 +40,15 @@ def prove(
     directory.mkdir()
     incidents.write_policy(directory, cases)
     options = f"-n{incidents.NAMESPACE}", f"--scenario={scenarios}", f"--time={time}", "--run-dir=run"
-    done = _run("evenkeel", directory, "prove", *options)
+    done = _run("evenkeel", directory, "prove", *options, *ADMINISTRATOR)
     run = model.decode((directory / "run" / "run.json").read_bytes())
     assert run.plan is not None, done.stdout
     return Proof(done.returncode, done.stdout, run, run.plan)
 
 
-def failed_tests(directory: Path, files: Collection[Path]) -> set[str]:
+def failed_tests(directory: Path, files: Collection[Path], account: Sequence[str] = ADMINISTRATOR) -> set[str]:
     """Run tests that `prove` wrote, and return the names of those that failed. None may be skipped or have an error."""
-    done = _run("pytest", directory, "-pevenkeel.testing", "--junitxml=junit.xml", *map(os.fspath, files))
+    done = _run("pytest", directory, "-pevenkeel.testing", "--junitxml=junit.xml", *map(os.fspath, files), *account)
     cases = list(ElementTree.parse(directory / "junit.xml").iter("testcase"))
     assert len(cases) == len(files), done.stdout
     assert not any(case.find(tag) is not None for case in cases for tag in ("error", "skipped")), done.stdout

@@ -19,8 +19,11 @@ ETCD_IS_LEADER_METRIC = "etcd_server_is_leader"
 TOO_FEW_SAMPLES = "too few samples before the fault"
 
 
-def targets(period: QueryPeriod) -> PrometheusObservation:
-    """Check that each job has as many scrape targets up as before. They are counted, because pods get replaced."""
+def targets(period: QueryPeriod, *, only_pods: bool = False) -> PrometheusObservation:
+    """Check that each job has as many scrape targets up as before. They are counted, because pods get replaced.
+
+    After a fault that hit `only_pods`, the targets on nodes and in other namespaces may stay down.
+    """
     interval_s = scrape_interval(period.up_series)
     before = [series for series in period.up_series if series.at(period.injected) == 1]
     if interval_s is None or not before:
@@ -28,9 +31,10 @@ def targets(period: QueryPeriod) -> PrometheusObservation:
         if interval_s is None:
             message = "no samples from the time of the experiment: is this the right Prometheus?"
         return period.statement(TARGETS_STATEMENT, UP_METRIC, UNKNOWN, message)
-    expected = Counter(series.labels.get("job", "") for series in before)
+    counted = [series for series in period.up_series if not (only_pods and _is_elsewhere(series, period.namespace))]
+    expected = Counter(series.labels.get("job", "") for series in counted if series.at(period.injected) == 1)
     current = Counter(
-        series.labels.get("job", "") for series in period.up_series if series.times_up(period.recent_since(interval_s))
+        series.labels.get("job", "") for series in counted if series.times_up(period.recent_since(interval_s))
     )
     missing = [f"{job} {current[job]} of {count}" for job, count in sorted(expected.items()) if current[job] < count]
     lost = {}
@@ -137,6 +141,11 @@ def etcd_leader(period: QueryPeriod, members: Sequence[Series]) -> PrometheusObs
     message = f"{', '.join(new)} leads, before it {before}"
     message += f"; another one first seen leading {period.format_time(min(others), interval_s)}"
     return period.statement(ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, PASS, message, interval_s, back=min(others))
+
+
+def _is_elsewhere(series: Series, namespace: str) -> bool:
+    labels = series.labels
+    return labels["namespace"] != namespace if "namespace" in labels else "node" in labels and "pod" not in labels
 
 
 def _location(series: Series) -> str:

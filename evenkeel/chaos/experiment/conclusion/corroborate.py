@@ -165,7 +165,7 @@ def _query(run: ExperimentRun, measurement: Measurement, prometheus: Prometheus)
                 f"the metrics of {prometheus.address} can't be relied on: {problem or sample_problem}"
             )
         statements = [
-            recovered.targets(period),
+            recovered.targets(period, only_pods=run.context.only_pods),
             recovered.readiness(period),
             *(errors.statement(period, rule) for rule in rules.errors),
             recovered.etcd_leader(period, period.samples(recovered.ETCD_IS_LEADER_METRIC)),

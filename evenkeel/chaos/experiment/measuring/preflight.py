@@ -10,7 +10,7 @@ from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import clients
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
-from evenkeel.chaos.experiment.steps.preparation import NotStartedError, request_failed
+from evenkeel.chaos.experiment.steps.preparation import NotStartedError, request_failed, role_advice
 from evenkeel.chaos.safety import preflight, run_namespace
 from evenkeel.kube.artifacts.tools import ArtifactError
 from evenkeel.kube.rest import RestError
@@ -58,7 +58,7 @@ def _define_probes(run: ExperimentRun, measurement: Measurement) -> list[preflig
         for permission in client.SECRET_PERMISSIONS
     ]
     return (
-        preflight.require_permissions(context.rest, needed, context.cluster.confined_to)
+        preflight.require_permissions(context.rest, needed, role_advice(context, run.fault))
         if measurement.profile_probes.inside
         else []
     )

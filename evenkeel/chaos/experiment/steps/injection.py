@@ -121,8 +121,8 @@ def read_evidence(run: ExperimentRun) -> None:
         run.injection.victim_nodes = VictimNodes(
             run.context.nodes(), victim.nodes, must_return=bool(fault.requirements.capabilities)
         )
-    if run.is_nested:
-        run.context.ready_before = {app: run.context.ready_count(app) for app in run.context.applications}
+    compared = run.context.applications if run.is_nested else run.context.bystanders
+    run.context.ready_before = {app: run.context.ready_count(app) for app in compared}
     run.injection.already_terminating = frozenset(pod.metadata.uid for pod in run.context.terminating_pods())
     run.injection.before = dict(fault.evidence(run.context, victim))
 

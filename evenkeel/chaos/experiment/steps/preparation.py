@@ -21,10 +21,11 @@ from evenkeel.chaos.context.application import (
     resolve,
 )
 from evenkeel.chaos.context.edges import NamedEdge
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import selection, stop_conditions
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
@@ -78,6 +79,14 @@ class NotStartedError(Exception):
     """The experiment was refused or has no watchdog. No fault was injected."""
 
 
+class UnhealthyError(NotStartedError):
+    """Something in the fault's blast radius is unhealthy already."""
+
+
+class MissingRightsError(NotStartedError):
+    """The account lacks a permission, or the fault would leave the namespace that the run is confined to."""
+
+
 def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> ExperimentRun:
     """Return a new experiment run on the cluster that `settings` select. This only reads from the cluster.
 
@@ -109,7 +118,11 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
         internal_routes=profile.inside_during(fault.id),
         leader_selector=settings.leader,
         external_url=settings.app_url or application_url(cluster),
+        only_pods=fault.hits_only_pods,
     )
+    if fault.hits_only_pods and fault.is_injected and catalogue.is_built_in(fault):  # others may hit any application
+        targets = {str(edge.caller) for edge in edges} or {target.app for target in targeted(context)}
+        context.bystanders = [app for app in context.applications if str(app) not in targets]
     run = ExperimentRun(experiment, fault, settings, context, profile, Observer(context))
     if isinstance(on, NamedNode | NamedZone) and fault.requirements.capabilities and not cluster.confined_to:
         named = on.nodes(cluster)
@@ -143,7 +156,7 @@ def require_permission(settings: Settings) -> None:
 
 
 def check(run: ExperimentRun) -> None:
-    """Check the consent, capabilities and permissions that the fault needs, and the health of the cluster.
+    """Check the consent, capabilities and permissions that the fault needs, and the health of the nodes.
 
     Raises:
         NotStartedError: The fault must not be injected, or does not apply to this cluster.
@@ -152,7 +165,7 @@ def check(run: ExperimentRun) -> None:
     cluster = context.cluster
     fault = run.fault
     if reason := beyond_namespace(context, fault):
-        raise NotStartedError(reason)
+        raise (MissingRightsError if needs_cluster(context, fault) else NotStartedError)(reason)
     needed = fault.requirements.capabilities_for(run.experiment.target)
     for capability in sorted(needed - cluster.capabilities):
         run.not_applicable = f"{fault.id} needs {capability}: {cluster.unsupported_reason(capability)}"
@@ -161,23 +174,45 @@ def check(run: ExperimentRun) -> None:
     try:
         refusals = not_permitted(run.settings, run.profile, cluster)
         refusals += preflight.require_opt_in(fault.id, fault.disruption.total_loss, beyond)
-        refusals += preflight.require_permissions(context.rest, permissions(context, fault), cluster.confined_to)
+        missing = preflight.require_permissions(context.rest, permissions(context, fault), role_advice(context, fault))
         refusals += _missing_application(context.rest, context.applications[0]) if context.applications else []
-        if not refusals:
-            if fault.requirements.why_not_applicable is not None:
-                run.not_applicable = fault.requirements.why_not_applicable(context)
-            if not run.not_applicable and not cluster.confined_to:
-                refusals = preflight.wait_until_healthy(context.unaffected_state, run.experiment.preflight_timeout_s)
+        if refusals or missing:
+            lacks_only_rights = not refusals and all(refusal.object == preflight.ACCOUNT for refusal in missing)
+            message = str(preflight.RefusedError([*refusals, *missing]))
+            raise MissingRightsError(message) if lacks_only_rights else NotStartedError(message)
+        if fault.requirements.why_not_applicable is not None:
+            run.not_applicable = fault.requirements.why_not_applicable(context)
+        if not run.not_applicable and not cluster.confined_to:
+            refusals = preflight.wait_until_healthy(context.needed_state, run.experiment.preflight_timeout_s)
     except RestError as error:
         raise request_failed(run, error) from error
     if refusals:
-        raise NotStartedError(str(preflight.RefusedError(refusals)))
+        raise UnhealthyError(str(preflight.RefusedError(refusals)))
     if run.not_applicable:
         raise NotStartedError(run.not_applicable)
     try:
         stop_conditions.require_clear(stop_conditions.on_prometheus(run))
     except preflight.RefusedError as error:
         raise NotStartedError(str(error)) from error
+
+
+def role_advice(context: ExperimentContext, fault: Fault) -> str:
+    """Return how to get the permissions for a fault. No role is generated for a patch, a file or a load test."""
+    if not catalogue.is_built_in(fault) or any(app.is_known_by_pods for app in context.applications):
+        return preflight.ASK_FOR_PERMISSION
+    command = role_command(
+        context.applications, context.cluster.confined_to, nodes=bool(fault.requirements.capabilities)
+    )
+    return f"ask for what `{command}` prints"
+
+
+def role_command(applications: Sequence[Application], namespace: str, *, nodes: bool) -> str:
+    """Return the command that prints the role for faults on `applications`, or on all of a `namespace`."""
+    named = [app.argument for app in applications if app.is_custom or not namespace]
+    named += [f"service/{app.namespace}/{app.service}" for app in applications if app.service and not namespace]
+    options = [f"-n {namespace}"] if namespace else []
+    options += [f"--app {','.join(named)}"] if named else []
+    return " ".join(["evenkeel cluster role --fault", "all" if nodes else "api", *options])
 
 
 def request_failed(run: ExperimentRun, error: RestError) -> NotStartedError:
@@ -275,14 +310,15 @@ def start_watchdog(run: ExperimentRun) -> None:
     except (ClusterError, GuardError, JournalError, StateError, LeaseBusyError) as error:
         raise NotStartedError(str(error)) from error
     if not run.is_nested:
-        _require_health(run)
+        require_health(run)
 
 
-def _require_health(run: ExperimentRun) -> None:
+def require_health(run: ExperimentRun) -> None:
+    """Raise `UnhealthyError` unless the fault's blast radius becomes healthy within the time for preflight."""
     for _ in attempts(run.experiment.preflight_timeout_s, every_s=1.0):  # readiness may flap after an earlier fault
         if not (problems := run.context.health_problems()):
             return
-    raise NotStartedError(f"the cluster is not healthy: {'; '.join(problems)}; repair it before running experiments")
+    raise UnhealthyError(f"not healthy before the fault: {'; '.join(problems)}; repair that first")
 
 
 def application_url(cluster: Cluster) -> str:

@@ -119,6 +119,7 @@ class Patch(Fault):
             footprints=lambda context, _: footprints(context, self._before, self._after),
             # Naming a workload permits its disruption, as for any application.
             namespaces=lambda _: [namespace] if namespace and not named.workload else [],
+            only_pods=namespace not in ("", "kube-system"),
         )
         self.persistence = Persistence(self._lasts)
         if named.workload and has_template:

@@ -124,11 +124,15 @@ class Custom(Fault):
         self._before: Evidence = {}
         if document.get("rollbacks"):
             self.timing = Timing(verify_timeout_s=PROOF_TIMEOUT_S)
-        self.disruption = Disruption(footprints=self._footprints, namespaces=lambda _: sorted(self._namespaces))
         self.checks = (Ending(self._end),)
         self.persistence = Persistence(self._lasts)
         if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # those may hit anything
             self.control_plane_targets = tuple(self.targets)
+        self.disruption = Disruption(
+            footprints=self._footprints,
+            namespaces=lambda _: sorted(self._namespaces),
+            only_pods=not self.control_plane_targets and CORDON_ACTIONS.isdisjoint(call.function for call in calls),
+        )
 
     def irreversible_actions(self) -> list[str]:
         """Return the names of the activities that only the experiment's own rollbacks can revert."""

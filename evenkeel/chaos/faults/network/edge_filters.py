@@ -78,7 +78,7 @@ REQUIREMENTS = Requirements(
     edges=True,
 )
 DISRUPTION = Disruption(
-    footprints=caller_footprints, namespaces=caller_namespaces, stopped_probes={"app", LONG_TIMEOUT}
+    footprints=caller_footprints, namespaces=caller_namespaces, stopped_probes={"app", LONG_TIMEOUT}, only_pods=True
 )
 # The requests of the first two seconds have their whole long timeout within the fault. A client that doubles its
 # back-off during the 15 s of a block tries again within 30 s.

@@ -51,7 +51,7 @@ class ContainerKill(Fault):
             Permission("list", "poddisruptionbudgets", "policy", APP_NAMESPACE),
         ),
     )
-    disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,))
+    disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), only_pods=True)
     timing = Timing(verify_timeout_s=60.0)
     observers = (Steps(restarts.app_pod_steps),)
 

@@ -94,7 +94,7 @@ class EndpointLoss(Fault):
         setup=lambda context, victim: endpoints.create_service(context),
         dry_run=lambda context, victim: helper_pods.dry_run(context.rest, endpoints.server_spec()),
     )
-    disruption = Disruption(safeguards=(require_no_leftovers,))
+    disruption = Disruption(safeguards=(require_no_leftovers,), only_pods=True)
     timing = Timing(observe_s=(4, 45), verify_timeout_s=60.0)
     observers = (Poll(endpoints.service_poller), Steps(endpoint_steps))
     checks = (During(check_endpoints_and_traffic, pollers=(endpoints.SERVICE_OBSERVATION_KEY,)),)

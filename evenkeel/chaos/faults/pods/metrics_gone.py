@@ -116,7 +116,7 @@ class MetricsGone(Fault):
         setup=create_autoscaled_workload,
         dry_run=dry_run,
     )
-    disruption = Disruption(footprints=metrics_server_footprints)
+    disruption = Disruption(footprints=metrics_server_footprints, only_pods=True)
     timing = Timing(observe_s=(20, 90), verify_timeout_s=60.0)
     observers = (Poll(autoscaled.scaling_poller), Steps(autoscaler_steps))
     checks = (During(check_no_side_effects),)

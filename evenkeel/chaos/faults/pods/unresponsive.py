@@ -38,7 +38,7 @@ REQUIREMENTS = Requirements(
         Permission("list", "poddisruptionbudgets", "policy", APP_NAMESPACE),
     ),
 )
-DISRUPTION = Disruption(safeguards=(app_pods.require_allowed_disruption,))
+DISRUPTION = Disruption(safeguards=(app_pods.require_allowed_disruption,), only_pods=True)
 # A container whose liveness probe kept failing backs off for up to five minutes.
 TIMING = Timing(observe_s=(10, 90), healthy_within_s=360)
 # No controller of Kubernetes replaces a pod for being unready, so only the clients' outage has a limit.

@@ -1,0 +1,128 @@
+"""The documented roles suffice: kube-apiserver forbids none of the requests that a run really makes."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+from typer.testing import CliRunner
+
+from evenkeel.base.result.plan import Omission, Stage
+from evenkeel.chaos.experiment import role
+from evenkeel.cli import cluster
+from tests.lab import team
+from tests.lab.waiting import wait
+from tests.staging.applications import service
+from tests.staging.namespace import Staging
+
+CONSENT = "--allow-disruption", "--accept-outage"
+RECORDER = """
+import os, urllib3
+
+def urlopen(pool, method, url, *arguments, send=urllib3.HTTPConnectionPool.urlopen, **options):
+    response = send(pool, method, url, *arguments, **options)
+    with open(os.environ["REQUEST_LOG"], "a") as log:
+        print(response.status, method, url, file=log)
+    return response
+
+urllib3.HTTPConnectionPool.urlopen = urlopen
+"""
+OWN_TESTS = """
+import pytest
+
+@pytest.mark.parametrize("fault", ["pod-kill", "rolling-update"])
+def test_a_fault(chaos, fault):
+    with chaos.fault(fault, app="statefulset/{0}/api") as block:
+        block.wait_for_recovery()
+
+def test_a_patch(chaos):
+    with chaos.patched("statefulset/{0}/api", dict(spec=dict(template=dict(metadata=dict(labels=dict(a="b")))))):
+        pass
+"""
+
+
+@pytest.fixture
+def request_log(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A file with the status, method and path of each API request of the processes that the test starts."""
+    (tmp_path / "sitecustomize.py").write_text(RECORDER)
+    monkeypatch.setenv("PYTHONPATH", str(tmp_path), prepend=os.pathsep)
+    monkeypatch.setenv("REQUEST_LOG", str(tmp_path / "requests.log"))
+    return tmp_path / "requests.log"
+
+
+def forbidden(log: Path) -> set[str]:
+    """Return the forbidden requests. Listing Secrets is an optional part of the auditor's role."""
+    lines = log.read_text().splitlines()
+    assert any(line.startswith("200 DELETE") for line in lines), "the run's requests were not recorded"
+    requests = {line.removeprefix("403 ").partition("?")[0] for line in lines if line.startswith("403 ")}
+    return {request for request in requests if not re.fullmatch("GET .*/secrets", request)}
+
+
+def use_printed_role(staging: Staging, options: str) -> None:
+    """Replace the team's account with the one that `evenkeel cluster role` prints."""
+    objects = list(yaml.safe_load_all(CliRunner().invoke(cluster.app, ["role", *options.split()]).stdout))
+    manifest = yaml.safe_dump_all(objects)
+    wait(
+        "no namespace is being deleted",
+        lambda: not re.search("evenkeel.*Terminating", staging.kubectl("get", "ns")),
+        90,
+    )
+    staging.cleanup.callback(staging.kubectl, "delete", "--namespace=", "--ignore-not-found", manifest=manifest)
+    staging.kubectl("apply", "--namespace=", manifest=manifest)
+    [namespace] = [item["metadata"]["namespace"] for item in objects if item["kind"] == "ServiceAccount"]
+    assert staging.team_kubeconfig is not None
+    config = json.loads(staging.team_kubeconfig.read_text())
+    config["users"][0]["user"]["token"] = staging.kubectl("create", "token", f"-n{namespace}", role.NAME).strip()
+    staging.team_kubeconfig.write_text(json.dumps(config))
+
+
+@pytest.fixture
+def shop(staging: Staging) -> Staging:
+    """A restricted namespace with a Deployment, a StatefulSet and a broken workload, for a team with `edit`."""
+    staging.kubectl("label", "namespace", staging.name, "pod-security.kubernetes.io/enforce=restricted")
+    staging.cleanup.enter_context(team.broken_workload(staging.cluster, staging.name))
+    staging.deploy(*service("web", calls="api"), *service("api", kind="StatefulSet"))
+    staging.use_role()
+    return staging
+
+
+def test_the_role_for_one_namespace_allows_every_request_in_it(shop: Staging, request_log: Path) -> None:
+    use_printed_role(shop, f"--fault api -n {shop.name}")
+    done = shop.prove(f"-n{shop.name}", *CONSENT, policy={"probes": {f"{shop.name}/web": [{"path": "/orders"}]}})
+    assert {request for request in forbidden(request_log) if f"/namespaces/{shop.name}/" in request} == set()
+    assert done.code == 0, done.output
+    assert len(done.run.plan.tested) == 5, done.output  # two kills, two rollouts, and a start without the dependency
+    assert len({left.reason for left in done.run.plan.untested if left.omission is Omission.NOT_APPLICABLE}) == 1
+
+
+def test_the_role_that_edit_is_told_to_ask_for_allows_every_request(shop: Staging, request_log: Path) -> None:
+    planned = shop.prove(f"-n{shop.name}", "--accept-outage", "--dry-run")
+    assert planned.code == 0, planned.output
+    [options] = re.findall("`evenkeel cluster role (.*?)`", planned.output)
+    use_printed_role(shop, options)
+    request_log.unlink()
+    assert "cluster role" not in shop.prove(f"-n{shop.name}", "--accept-outage", "--dry-run").output
+    done = shop.prove(f"-n{shop.name}", "--scenario=dependency", *CONSENT, policy={"nodes": {"shell": "pod"}})
+    assert forbidden(request_log) == set()
+    assert {test.subject.stage for test in done.run.plan.tested} == set(Stage), done.output
+
+
+def test_a_teams_own_tests_need_only_edit(shop: Staging) -> None:
+    (shop.directory / "test_own.py").write_text(OWN_TESTS.format(shop.name))
+    command = [
+        sys.executable,
+        "-m",
+        "pytest",
+        "-pevenkeel.testing",
+        *shop.options,
+        f"--namespace={shop.name}",
+        *CONSENT,
+    ]
+    done = subprocess.run(command, cwd=shop.directory, capture_output=True, text=True, timeout=900, check=False)
+    assert (done.returncode, "3 passed" in done.stdout) == (0, True), done.stdout + done.stderr
