@@ -8,6 +8,7 @@ from typing import Annotated
 import msgspec
 import typer
 
+from evenkeel.base.result.services import best_by_name, missing
 from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED
 from evenkeel.cli import options
 from evenkeel.cli.disruption import (
@@ -47,12 +48,13 @@ def run_faults(
 ) -> None:
     """Run experiments in sequence.
 
-    Exit codes: 1 an experiment failed, 2 interrupted, 5 one is unknown or none applies.
+    Exit codes: 1 an experiment failed, 2 interrupted, 5 one is unknown, none applies, or a service was not tested.
     """
     from evenkeel.chaos.context import labelled_system
     from evenkeel.chaos.experiment import runner
     from evenkeel.chaos.safety import interrupt
     from evenkeel.cli.chaos_text import plan_text, result_text
+    from evenkeel.report import services
 
     ids = options.split_list(faults or (), "--fault")
     if leader:
@@ -80,9 +82,15 @@ def run_faults(
                 if interrupted:
                     print_stderr(interrupt.MESSAGE)
                     break
+    probed = best_by_name(service for result in results for service in result.services)
     if output == "json":
         print_json(results)
-    exit_for_verdicts({r.verdict for r in results}, interrupted=interrupted)
+    elif probed:
+        typer.echo(_wrap_if_terminal("\n".join(["", *map(services.describe, probed)])))
+    if advice := services.policy_advice(probed):
+        print_stderr(f"\n{advice}")
+    verdicts = {result.verdict for result in results} | {service.verdict for service in missing(probed)}
+    exit_for_verdicts(verdicts, interrupted=interrupted)
 
 
 def _wrap_if_terminal(text: str) -> str:

@@ -24,6 +24,7 @@ from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import prove_text
 from evenkeel.cli.output import exit_on_error, print_stderr, wrap_to_terminal
+from evenkeel.report import services
 from evenkeel.report.matrix import format_estimate
 from evenkeel.report.plan import describe_action
 from evenkeel.report.wording import count
@@ -100,6 +101,10 @@ def _gap_lines(plan_run: PlanRun) -> str:
 def _show_plan(plan_run: PlanRun) -> None:
     text = prove_text.plan_text(plan_run.plan, plan_run.dry_runs(), plan_run.scope.name, _namespace_prefix(plan_run))
     _echo(text + _gap_lines(plan_run) + "\n")
+    if plan_run.plan.faults and (
+        lines := services.untested_lines(plan_run.services(expected=True), _namespace_prefix(plan_run))
+    ):
+        _echo("\n  ".join(["Responses before any fault:", *lines]) + "\n")
 
 
 def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
@@ -124,6 +129,7 @@ def _add_results(writer: RunWriter, plan_run: PlanRun, untested: list[Untested])
     findings = plan_run.findings
     notes = prove_text.notes(findings, plan_run.observations.gaps if plan_run.observations else [])
     planned = findings.plan_result(untested, [*plan_run.problems, *notes])
+    planned = replace(planned, services=plan_run.services())
     writer.run.experiments = findings.experiments
     writer.run.matrix = findings.with_measurements(plan_run.estimates.matrix)
     writer.run.plan = planned
@@ -141,6 +147,8 @@ def _conclude(plan_run: PlanRun, writer: RunWriter, code: int, reason: str) -> i
     if plan_run.scope.service:
         _echo(prove_text.service_summary(findings.cells))
     _echo(prove_text.summary(writer.run, _namespace_prefix(plan_run)) + "\n")
+    if advice := services.policy_advice(writer.run.services):
+        typer.echo(advice + "\n")
     for problem in writer.run.problems:
         _echo(f"WARNING: {problem}")
     if findings.weaknesses:
@@ -173,7 +181,7 @@ def exit_status(
     failures = [f"{count(len(to_fix), 'weakness')} confirmed"] if to_fix else []
     failures += [_failure(each) for each in results if each.verdict is FAIL and not prove_text.has_weakness(each)]
     omission = untested_reason(planned.untested, named=named) or _no_verdict_reason(planned, results)
-    omission = omission or next(iter(problems), "")
+    omission = omission or next(iter(problems), "") or services.exit_reason(planned.services)
     verdicts = [*(each.verdict for each in results), *(each.verdict for each in planned.tested)]
     code = exit_code_for(verdicts, evaluated=not omission, interrupted=interrupted)
     reasons = {

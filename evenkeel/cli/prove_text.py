@@ -20,7 +20,7 @@ from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import Plan
 from evenkeel.chaos.prove.peak_load import SATURATION_CHECK
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Target
-from evenkeel.report import matrix, weaknesses
+from evenkeel.report import matrix, services, weaknesses
 from evenkeel.report.plan import describe_action, describe_weakness, remedy, untested_lines
 from evenkeel.report.wording import count
 
@@ -35,7 +35,6 @@ REPAIR_NOTE = (
 )
 CAVEATS = {
     Caveat.FAILED_WHILE_SLOW: "Requests failed while a dependency was slow: {}. That does not fail the run.",
-    Caveat.ONLY_REACHED: "Only shown to be reachable, not to work: {}. Add a request under `probes` in the policy.",
     Caveat.OTHER_SERVICES: "Another Service of the same pods got no request: {}. Add one under `probes` in the policy.",
     Caveat.OTHER_PORTS: "Not every port got a request: {}. Add one with `port` under `probes` in the policy.",
     Caveat.PROBE_NOT_AWAITED: "A silence ended before a liveness or readiness probe could have failed: {}.",
@@ -125,9 +124,11 @@ def summary(run: Run, prefix: str) -> str:
     kinds = Counter(each.subject.stage or each.subject.column for each in planned.tested)
     tested = ", ".join(f"{number} {kind}" for kind, number in kinds.items())
     lines += ["", f"{faults} made {len(planned.tested)} of {total} tests{tested and ': '}{tested}."]
+    lines += [services.summary(run.services, prefix)] if run.services else []
     if run.plan and not run.plan.weaknesses and not any(each.subject.stage for each in planned.tested):
         lines.append("No dependency was tested, so a weakness in a call would not have been found.")
     notes = [shorten(without_namespace(note, prefix), NOTE_WIDTH, placeholder=" …") for note in planned.notes]
+    lines += _section(services.TITLE, services.untested_lines(run.services, prefix))
     lines += _section("Not tested", untested_lines(planned.untested, prefix))
     return "\n".join([*lines, *_section("Notes", notes)])
 

@@ -64,7 +64,8 @@ def run(
 
     With --cluster kind --environment NAME, it installs that environment into a new cluster, and tests it instead.
 
-    Exit codes: 0 nothing failed, 1 something failed, 4 invalid input, 5 nothing to evaluate, or not started.
+    Exit codes: 0 nothing failed, 1 something failed, 4 invalid input, 5 nothing to evaluate, not started, a fault
+    without a verdict, or a service that was not tested.
     """
     cluster_args = options.to_arguments(
         kubeconfig=kubeconfig, context=context, namespace=namespace, owner=owners, complete=complete

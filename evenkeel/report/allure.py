@@ -19,7 +19,7 @@ from allure_commons.model2 import Label, Parameter, Status, StatusDetails, TestR
 from attr import asdict
 
 from evenkeel.base.result.model import Control, Experiment, Load, Run, Target, Verdict, parse_timestamp
-from evenkeel.report import wording
+from evenkeel.report import services, wording
 from evenkeel.report.markdown import prose
 
 STATUS = {
@@ -48,7 +48,7 @@ def render(run: Run) -> dict[str, bytes]:
     one control across runs.
     """
     files = metadata_files(run)
-    results = [control_result(run, control) for control in run.controls]
+    results = [control_result(run, control) for control in services.with_controls(run)]
     results += [_experiment_result(run, experiment) for experiment in run.experiments]
     for index, result in enumerate(results):
         name = wording.printable(result.fullName)
@@ -98,7 +98,8 @@ def _result(run: Run, verdict: Verdict, message: str, labels: dict[str, str], **
 def control_result(run: Run, control: Control) -> Any:
     """Return a control as an Allure `TestResult` with its labels, description and findings."""
     start = parse_timestamp(run.started)  # a control's own start is not recorded: only its duration is meaningful
-    labels = {"epic": "Audit", "feature": wording.layer_title(control.layer), "layer": control.layer, "tag": control.id}
+    epic = "Faults" if control.layer == services.LAYER else "Audit"
+    labels = {"epic": epic, "feature": wording.layer_title(control.layer), "layer": control.layer, "tag": control.id}
     labels |= {"family": control.id.partition("-")[0], "source": control.source}
     sections = {
         "Why": control.why,

@@ -18,7 +18,7 @@ from msgspec import Struct
 from evenkeel.base.result.coverage import Coverage
 from evenkeel.base.result.model import Control, Experiment, Run, State, Verdict
 from evenkeel.base.result.plan import Weakness
-from evenkeel.report import coverage, page, plan, teams, weaknesses, wording
+from evenkeel.report import coverage, page, plan, services, teams, weaknesses, wording
 
 MAX_FINDINGS = 200
 
@@ -37,7 +37,7 @@ class Case(Struct, frozen=True):
 def render(run: Run) -> str:
     """Return the XML document. Characters that XML does not allow are escaped."""
     suites: dict[str, list[Case]] = {"losses": []} if run.matrix is not None and run.matrix.rows else {}
-    for name, controls in wording.group_by_layer(run.controls).items():
+    for name, controls in wording.group_by_layer(services.with_controls(run)).items():
         suites[name or "other"] = [_control_case(control, strict=run.strict) for control in controls]
     if cases := _plan_cases(weaknesses.of_run(run)):
         suites["weaknesses"] = cases

@@ -14,7 +14,7 @@ from evenkeel.base.installation import content
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.probe_summary import describe_probes
 from evenkeel.base.result.verdict import VERDICTS
-from evenkeel.report import axis, coverage, matrix, matrix_notes, plan, scopes, wording
+from evenkeel.report import axis, coverage, matrix, matrix_notes, plan, scopes, services, wording
 
 TEMPLATES = content.folder("reports") / "templates"
 FILTERS = (
@@ -86,6 +86,8 @@ def environment() -> jinja2.Environment:
         "longest_outage": wording.longest_outage,
         "footnote": matrix.footnote,
         "matrix_headline": matrix.run_headline,
+        "services_summary": services.summary,
+        "policy_advice": services.policy_advice,
         "describe_probes": describe_probes,
         "prose": prose,
         "printable": wording.printable,

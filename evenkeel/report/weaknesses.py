@@ -10,7 +10,7 @@ from evenkeel.base.result.baseline_line import DEBT_DAYS, baseline_line
 from evenkeel.base.result.matrix import Cell, Row
 from evenkeel.base.result.model import Run, parse_timestamp
 from evenkeel.base.result.plan import PlanResult, Weakness, WeaknessKind
-from evenkeel.report import plan, wording
+from evenkeel.report import plan, services, wording
 
 _RANKS = {
     WeaknessKind.WORK_LOST: -3,
@@ -38,6 +38,7 @@ class Weaknesses:
         remarks: dict[str, Sequence[str]] = {
             "Not confirmed": [f"{with_evidence(each)} {doubt(each)}" for each in self.unconfirmed],
             "Accepted": [f"{with_evidence(each)} Accepted by {each.accepted_by}." for each in self.accepted],
+            services.TITLE: services.untested_lines(self.run.services),
             "Not tested": self.untested,
             "Notes": self.notes,
         }

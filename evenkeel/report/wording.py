@@ -33,6 +33,7 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.base.wording import one_line as one_line
 from evenkeel.base.wording import printable as printable
 from evenkeel.base.wording import strip_backticks as strip_backticks
+from evenkeel.report import services
 
 LAYERS = {
     "system": "System resource",
@@ -258,6 +259,7 @@ def _describe_plan(run: Run, plan: PlanResult) -> str:
         return _describe_verdict(run)
     left_out = len(plan.untested) + len(plan.tested) - len(done)
     doubts = [
+        services.exit_reason(run.services),
         f"{count(len(plan.unconfirmed), 'suspected weakness')} not confirmed" if plan.unconfirmed else "",
         f"{count(left_out, 'test')} without a result" if left_out else "",
         f"{count(run.summary.controls.unknown, 'control')} unknown" if run.summary.controls.unknown else "",
@@ -313,6 +315,8 @@ def _describe_verdict(run: Run) -> str:
         return f"{missing}, which fails a strict run." if run.strict else f"Nothing failed, but {missing}."
     if controls.unknown and run.strict:
         return f"{unknown} could not be evaluated, which fails a strict run."
+    if untested := services.exit_reason(run.services):
+        return f"Inconclusive: {untested}" + (f", and {unknown} could not be evaluated." if unknown else ".")
     if unknown:
         return f"Nothing failed, but {unknown} could not be evaluated."
     if run.coverage is not None and run.coverage.unknown_workloads:

@@ -11,12 +11,14 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.model import Experiment, Verdict
+from evenkeel.base.result.services import ServiceResult, best_by_name
 from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.verdict import Decision
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.report.failed_tests import name_of
 from evenkeel.testing.clients import Client, targets
+from evenkeel.testing.probe_client import ProbeClient
 
 _PENDING = Decision(Verdict.UNKNOWN, "the fault was proven and has ended, but no test has passed with it")
 _UNMEASURED = Decision(Verdict.UNKNOWN, "the test passed, but no client measured the application during the fault")
@@ -49,10 +51,18 @@ class BlockRecord:
             return
         measured = [target for client in clients for target in targets(client, self.run.times)]
         result = replace(self.closed, targets=[*self.closed.targets, *measured], attachments=self.attachments or {})
+        result.services = _services(result, [client for client in clients if targets(client, self.run.times)])
         result.verdict, result.reason = _decide(result, self.outcome or _PENDING)
         self._entry.update(msgspec.to_builtins(result))
         if not any(value is self._entry for _, value in item.user_properties):
             item.user_properties.append((EXPERIMENT_REPORT_PROPERTY, self._entry))
+
+
+def _services(block: Experiment, clients: Sequence[Client]) -> list[ServiceResult]:
+    """Return what the probes have shown. Beside a client of the test's own, they need not test anything."""
+    probes = [client._service_result() for client in clients if isinstance(client, ProbeClient)]
+    probed = best_by_name([*block.services, *probes]) if block.proof.proven else block.services
+    return [replace(service, user_facing=len(probes) == len(clients)) for service in probed]
 
 
 def _decide(block: Experiment, test: Decision) -> Decision:

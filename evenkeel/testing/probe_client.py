@@ -7,9 +7,12 @@ from contextlib import ExitStack
 from math import nextafter
 
 import pytest
+from msgspec.structs import replace
 
+from evenkeel.base.result.services import ServiceResult
 from evenkeel.base.timing.waiting import wait_until
-from evenkeel.chaos.clients.probes import placements, service_requests
+from evenkeel.chaos.clients.probes import placements, served, service_requests
+from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.clients.probes.service_requests import HANG_S, WARM_UP_S, Sender, until_timeout
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.clients.traffic import outages
@@ -35,6 +38,7 @@ class ProbeClient(Client):
         self._request = request
         self._stack = ExitStack()
         self._sender: Sender | None = None
+        self._sent: list[Sent] = []
 
     def _start(self, *, disturbed: bool) -> float:
         __tracebackhide__ = True
@@ -61,7 +65,7 @@ class ProbeClient(Client):
         context = ExperimentContext(cluster, rest, [resolve(rest, Application(SERVICE, namespace, name))])
         if self._request is not None:
             targets = service_requests.named_request(context, profile, self._request, warm_up_s)
-        elif not (targets := service_requests.requests_for(context, profile, warm_up_s)):
+        elif not (targets := service_requests.requests_for(context, profile, warm_up_s).targets):
             raise ProbeError(f"{self._service} has no TCP port, or the policy's `inside` leaves out its route")
         nodes = {pod.spec.node_name for pod in context.app_pods()}
         avoided = nodes if placements.candidates(context, nodes) else set()
@@ -70,6 +74,7 @@ class ProbeClient(Client):
 
     def _recorded(self) -> CallHistory:
         series = self._sender.series() if self._sender else []
+        self._sent = [Sent(request.target, request.history.calls) for request in series]
         histories = [each.history for each in series]
         calls = (call for each in series for call in until_timeout(each.history.calls, each.target))
         return CallHistory(
@@ -79,6 +84,10 @@ class ProbeClient(Client):
             in_flight=[start for each in histories for start in each.in_flight],
             stalls=[stall for each in histories for stall in each.stalls],
         )
+
+    def _service_result(self) -> ServiceResult:
+        accepted = self._settings.load_profile().accepts_untested(self._service)
+        return replace(served.judge(self._service, self._sent), accepted=accepted)
 
     def _finish(self) -> CallHistory:
         return self._history(wait=True)

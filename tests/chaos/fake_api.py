@@ -140,8 +140,8 @@ class FakeApi:
         if self.down:
             return 503, {"message": "down"}
         self.requests.add((method, path))
-        if method == "GET" and path in ("/healthz", "/readyz", "/version"):
-            failing = path == "/healthz" and time.monotonic() < self.app_recovers_at and self.app_fails()
+        if method == "GET" and path in ("/orders", "/healthz", "/readyz", "/version"):
+            failing = path in ("/orders", "/healthz") and time.monotonic() < self.app_recovers_at and self.app_fails()
             return (503, {}) if failing else (200, {})
         if path.endswith("selfsubjectaccessreviews"):
             attributes = body["spec"]["resourceAttributes"]

@@ -67,7 +67,7 @@ class Run:
                 *(sys.executable, "-c", INTERRUPTIBLE + PROGRAM, str(quick)),
                 *("--fault", experiment, "--allow-disruption"),
                 *("--kubeconfig", kubeconfig or str(api.kubeconfig(folder)), "--context", "fake", "--profile", "lab"),
-                *("--app-url", f"{api.url}/healthz", "--run-dir", str(run_directory or folder / "run"), *options),
+                *("--app-url", f"{api.url}/orders", "--run-dir", str(run_directory or folder / "run"), *options),
             ],
             cwd=directory,
             env={**os.environ, "PYTHONPATH": str(ROOT), "EVENKEEL_STATE": str(self.state), **(environment or {})}

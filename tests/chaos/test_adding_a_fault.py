@@ -95,7 +95,7 @@ def test_new_fault_needs_only_one_class(api: FakeApi, state: Path, quick: Path, 
     assert "pods" in evenkeel("cluster", "role", "--fault", "F-99").stdout
     cluster_options = ("--kubeconfig", str(api.kubeconfig(tmp_path)), "--context", "fake", "--profile", "lab")
     process = evenkeel(
-        "prove", "--fault", "F-99", "--allow-disruption", *cluster_options, "--app-url", f"{api.url}/healthz"
+        "prove", "--fault", "F-99", "--allow-disruption", *cluster_options, "--app-url", f"{api.url}/orders"
     )
     assert "F-99 pod-delete: Pod reference/web-0" in process.stdout, process.stderr
     assert process.returncode == 0, process.stdout

@@ -88,7 +88,7 @@ def test_a_test_may_allow_more_than_the_policy(
 def test_an_application_that_got_no_request_is_not_known_to_survive_a_fault_elsewhere(
     with_policy: WithPolicy, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("evenkeel.chaos.experiment.conclusion.collection._hit_application", lambda _: False)
+    monkeypatch.setattr("evenkeel.chaos.experiment.measuring.services.hits_application", lambda *_: False)
     with pytest.raises(pytest.fail.Exception, match="no request was sent"):
         Chaos(replace(with_policy(""), app_url=""), request).assert_survives("pod-kill")
     assert take_result(request)["verdict"] == "unknown"
@@ -128,7 +128,7 @@ def test_the_url_and_the_traffic_of_the_run_do_not_measure_another_application(
     with pytest.raises(pytest.fail.Exception):
         Chaos(settings, request).assert_survives("pod-kill", app="reference/web", max_outage_s=30)
     result = take_result(request)
-    assert (result["verdict"], result["unprobed"]) == ("unknown", ["Deployment reference/web"])
+    assert (result["verdict"], result["injected"]) == ("unknown", None)
 
 
 @pytest.mark.parametrize(

@@ -26,7 +26,7 @@ def cluster_options(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> l
         *("--kubeconfig", str(api.kubeconfig(tmp_path))),
         *("--context", "fake"),
         *("--profile", "lab"),
-        *("--app-url", f"{api.url}/healthz"),
+        *("--app-url", f"{api.url}/orders"),
     ]
 
 

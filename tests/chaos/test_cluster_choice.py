@@ -49,7 +49,7 @@ def run(
         isolated = ["--disable-plugin-autoload", "--import-mode=importlib", "--assert=plain", "-pevenkeel.plugin"]
         isolated.append("-pno:unraisableexception")  # it would scan the whole heap of this process several times
         with imported_afresh([str(tmp_path)]):
-            code = pytest.main([*isolated, "-rs", "--profile=lab", f"--app-url={api.url}/healthz", *arguments.split()])
+            code = pytest.main([*isolated, "-rs", "--profile=lab", f"--app-url={api.url}/orders", *arguments.split()])
         return code, "".join(capsys.readouterr())
 
     return run_pytest

@@ -129,7 +129,7 @@ def chaos(lab: Lab, kubeconfig: Path, state: Path, *faults: str) -> subprocess.C
                 "--output=json",
             ),
             *(f"--kubeconfig={kubeconfig}", f"--context={context}", "--profile=lab"),
-            f"--app-url={lab.external_urls().app}/healthz",
+            f"--app-url={lab.external_urls().app}",
         ],
         cwd=ROOT,
         env={**os.environ, "EVENKEEL_STATE": str(state)},

@@ -58,7 +58,10 @@ def is_only_late_on_a_starved_host(experiment: dict[str, Any]) -> bool:
 
 @pytest.fixture(scope="module")
 def directory(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The run's directory. Its exit code is judged by what it says: 0 nothing failed, 1 a control did."""
+    """The run's directory. Its exit code is judged by what it says: 0 nothing failed, 1 a control did.
+
+    It is 5 if a fault has no verdict, which a test below accepts only on a starved host.
+    """
     settled(lab)
     where = tmp_path_factory.mktemp("run")
     command = [sys.executable, "-m", "evenkeel", "run", "--cluster=lab", "--allow-disruption", f"--run-dir={where}"]
@@ -66,7 +69,7 @@ def directory(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Path:
     done = subprocess.run(
         [*command, f"--controls={selected}"], capture_output=True, text=True, timeout=900, check=False
     )
-    assert done.returncode in (0, 1), done.stdout + done.stderr
+    assert done.returncode in (0, 1, 5), done.stdout + done.stderr
     return where
 
 
@@ -129,6 +132,10 @@ def test_prometheus_corroborates_the_recovery_at_scrape_resolution(run: dict[str
         assert {leader["component"] for leader in experiment["leaders"]} >= {"etcd", "kube-scheduler"}
 
 
+def test_the_application_is_tested_and_not_only_reachable(run: dict[str, Any]) -> None:
+    assert [(service["name"], service["evidence"]) for service in run["services"]] == [("reference/web", "tested")]
+
+
 def test_no_acknowledged_write_is_lost(run: dict[str, Any]) -> None:
     kept = [c for e in run["experiments"] for c in e["checks"] if c["name"] == "acknowledged-writes"]
     assert kept
@@ -137,7 +144,7 @@ def test_no_acknowledged_write_is_lost(run: dict[str, Any]) -> None:
 
 def test_every_report_format_is_written_and_readable(directory: Path, run: dict[str, Any]) -> None:
     suite = ElementTree.parse(directory / "junit.xml").getroot()  # written by the run just now
-    assert len(list(suite.iter("testcase"))) == len(run["controls"]) + len(run["experiments"])
+    assert len(list(suite.iter("testcase"))) == len(run["controls"]) + len(run["experiments"]) + len(run["services"])
     page = (directory / "report.html").read_text()
     assert all(fault in page for fault in FAULTS)
     assert "<svg" in page

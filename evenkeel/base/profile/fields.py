@@ -510,7 +510,9 @@ class Profile(Section, frozen=True):
     owner_label: str = ""
     """The label or annotation that names an object's owner. The default is `owner` or `team`, with any prefix."""
     probes: Mapping[ServiceName, Annotated[tuple[Probe, ...], Meta(min_length=1)]] = {}
-    """Real requests, by NAMESPACE/SERVICE. Without them a fault shows only whether a service is reachable."""
+    """Real requests, by NAMESPACE/SERVICE. The default is `GET /`, or else a health check."""
+    accept_untested: tuple[str, ...] = ()
+    """Globs of NAMESPACE/NAME: Services and workloads that a run with faults may leave untested, and still pass."""
     behavior: Mapping[str, Behavior] = {}
     """What no manifest shows, by a glob of NAMESPACE/NAME for Services or workloads."""
     waivers: tuple[Waiver, ...] = ()
@@ -592,6 +594,10 @@ class Profile(Section, frozen=True):
         """Return the profile with the settings that a provider has described, where the policy gives none."""
         merged = {name: pool.overridden_by(self.node_pools.get(name, pool)) for name, pool in described.items()}
         return replace(self, node_pools={**self.node_pools, **merged}) if merged else self
+
+    def accepts_untested(self, *names: str) -> bool:
+        """Return whether a service may stay untested, given the NAMESPACE/NAME of its Services and workloads."""
+        return any(matches_any_glob(name, self.accept_untested) for name in names)
 
     def inside_during(self, fault: str) -> tuple[InClusterProbeKind, ...]:
         """Return the kinds of target that are probed inside the cluster during the fault with this id."""

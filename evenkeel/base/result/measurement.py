@@ -248,7 +248,8 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
     if unhurt_bystander and (estimate.effect in (Effect.OK, Effect.UNKNOWN) or _missed_cause(row, cell, experiment)):
         return None
     functional = any(target.functional or target.kind != "app" for target in targets)
-    doubt = _missed_case_reason(row, estimate, experiment, hit, functional=functional)
+    by_user = any((target.functional and not target.by_default) or target.kind != "app" for target in targets)
+    doubt = _missed_case_reason(row, estimate, experiment, hit, by_user=by_user)
     if not direct:
         doubt = doubt or "the fault is only one case of this scenario"
     agreement, reason = _compare(estimate, worst, experiment, gap, doubt or _too_rare_reason(estimate, targets))
@@ -322,9 +323,9 @@ def _is_over_limit(impact: Impact, targets: Sequence[Target], allowed_s: float |
     return impact.seconds > allowed_s
 
 
-def _missed_case_reason(row: Row, estimate: Cell, experiment: Experiment, hit: str, *, functional: bool) -> str:
+def _missed_case_reason(row: Row, estimate: Cell, experiment: Experiment, hit: str, *, by_user: bool) -> str:
     """Return why the experiment may not have caused or noticed the estimated case, or an empty string."""
-    if estimate.chain and not functional:
+    if estimate.chain and not by_user:
         return "the estimate is for requests that need another service, and the probes may not"
     if (workload := _overloaded_workload(estimate)) and not any(
         (check.name, check.subject, check.verdict) == (LOAD_CHECK, workload, Verdict.PASS)

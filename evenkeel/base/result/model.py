@@ -30,6 +30,7 @@ from evenkeel.base.result.matrix import Matrix as Matrix
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.reasons import ReasonCode, ReasonCodeField
+from evenkeel.base.result.services import ServiceResult
 
 SCHEMA: Literal["evenkeel.run/v1"] = "evenkeel.run/v1"
 
@@ -318,8 +319,9 @@ class Target(Struct, kw_only=True, frozen=True):
         ),
     ] = ""
     functional: Annotated[
-        bool, Meta(description="true: a real request that the user defined; false: it shows only reachability")
+        bool, Meta(description="true: the application really served it; false: it shows only reachability")
     ] = False
+    by_default: Annotated[bool, Meta(description="true: it is no real request that the user defined")] = False
     budget_s: Annotated[float | None, Meta(description="longest outage allowed; null: observed, not evaluated")] = None
     verdict: Verdict
     reason: Annotated[str, Meta(description="why it is unknown, or why the default limit was used")] = ""
@@ -465,6 +467,7 @@ class Experiment(Struct, kw_only=True):
     phases: list[Phase] = []
     targets: list[Target] = []
     unprobed: Annotated[list[str], Meta(description="applications under test that no probe was sent to")] = []
+    services: Annotated[list[ServiceResult], Meta(description="its applications; empty for the fault of a plan")] = []
     checks: list[Check] = []
     leaders: list[Leadership] = []
     dependencies: Annotated[list[DependencyOutcome], Meta(description="one for each edge that the fault hit")] = []
@@ -533,7 +536,7 @@ class Summary(Struct, kw_only=True, frozen=True):
     verdict: Verdict = Verdict.UNKNOWN
     exit_code: Annotated[
         int | None,
-        Meta(description="0 nothing failed, 1 something failed, 4 bad input, 5 nothing evaluated; 2, 3: as in pytest"),
+        Meta(description="0 nothing failed, 1 something failed, 4 bad input, 5 inconclusive; 2, 3: as in pytest"),
     ] = None
 
 
@@ -570,6 +573,7 @@ class Run(Struct, kw_only=True):
     controls: list[Control] = []
     passed_tests: Annotated[list[str], Meta(description="the names of the user's own pytest tests that passed")] = []
     experiments: list[Experiment] = []
+    services: Annotated[list[ServiceResult], Meta(description="those of the plan and of all experiments")] = []
     loads: list[Load] = []
     matrix: Annotated[Matrix | None, Meta(description="the failure matrix; null: nothing was read")] = None
     plan: Annotated[PlanResult | None, Meta(description="what `evenkeel prove` tested and left out")] = None

@@ -9,6 +9,7 @@ from msgspec import Meta, Struct
 
 from evenkeel.base.result.base_types import Timestamp, Verdict
 from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.services import ServiceResult
 
 
 class Stage(StrEnum):
@@ -117,6 +118,7 @@ class PlanResult(Struct, kw_only=True, frozen=True):
 
     tested: list[Tested] = []
     untested: list[Untested] = []
+    services: list[ServiceResult] = []
     weaknesses: Annotated[list[Weakness], Meta(description="those that a repetition of the fault confirmed")] = []
     unconfirmed: Annotated[list[Weakness], Meta(description="those that were seen once")] = []
     notes: Annotated[list[str], Meta(description="limits of the run, and estimates that were wrong")] = []

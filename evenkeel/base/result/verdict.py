@@ -9,6 +9,8 @@ from collections.abc import Iterable
 
 from evenkeel.base.result.matrix import MATRIX_CONTROL
 from evenkeel.base.result.model import EnvironmentResult, Run, State, Summary, Verdict, VerdictCounts
+from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.result.services import ServiceResult, best_by_name, missing
 
 # The exit codes are the same as pytest's.
 EXIT_FAILED = 1
@@ -78,8 +80,9 @@ def decide(run: Run, status: int | None = None) -> Summary:
 
 
 def summarize(run: Run, status: int | None = None) -> None:
-    """Set the run's `summary` by `decide`, and its `environments`. Call this after changing its results."""
+    """Set the run's `summary` by `decide`, its `services` and `environments`. Call this after changing its results."""
     run.summary = decide(run, status)
+    run.services = _services(run)
     if run.coverage is not None:
         environment = EnvironmentResult(
             name=run.cluster.environment,
@@ -99,7 +102,7 @@ def _verdict(run: Run) -> Verdict:
     if run.plan is not None:
         verdicts |= {tested.verdict for tested in run.plan.tested}
     covered = (run.coverage is None or run.coverage.complete) and (run.plan is None or run.plan.complete)
-    if run.state is not State.FINISHED or run.problems or not covered:
+    if run.state is not State.FINISHED or run.problems or not covered or missing(_services(run)):
         verdicts.add(Verdict.UNKNOWN)
     if verdicts & {Verdict.PASS, Verdict.ADVICE}:  # neither advice nor a waiver keeps such a run from passing
         verdicts = verdicts - {Verdict.WAIVED, Verdict.ADVICE} | {Verdict.PASS}
@@ -110,10 +113,21 @@ def _exit_code(run: Run, verdicts: Iterable[Verdict]) -> int:
     return exit_code_for(
         verdicts,
         if_unknown=EXIT_FAILED if run.strict and _has_unknowns(run) else 0,
-        evaluated=not _evaluated_nothing(run),
+        evaluated=not (_evaluated_nothing(run) or _has_inconclusive_faults(run)),
         interrupted=run.state is State.INTERRUPTED,
         bad_input=bool(run.problems) and run.plan is None,  # those of a plan are warnings about the cluster
     )
+
+
+def _services(run: Run) -> list[ServiceResult]:
+    parts = [experiment.services for experiment in run.experiments] + ([run.plan.services] if run.plan else [])
+    return best_by_name(service for part in parts for service in part)
+
+
+def _has_inconclusive_faults(run: Run) -> bool:
+    """A fault that is beyond the run's namespace was never expected to have a verdict."""
+    verdicts = [fault.verdict for fault in run.experiments if fault.reason_code is not ReasonCode.NEEDS_CLUSTER]
+    return Verdict.UNKNOWN in verdicts or bool(missing(_services(run)))
 
 
 def _has_unknowns(run: Run) -> bool:

@@ -11,6 +11,7 @@ import msgspec
 from evenkeel.base.result.dependency_outcomes import Recovery, Response
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, Target
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.probes.served import Sent
 
 MIN_FAILURES = 3  # fewer, or a smaller share, may have another cause
 MIN_FAILED_SHARE = 0.05
@@ -29,6 +30,11 @@ class Series(NamedTuple):
 
     target: Target
     samples: Sequence[Sample]
+
+    @property
+    def is_functional(self) -> bool:
+        """Whether the user has defined the request, and the application has really served it."""
+        return self.target.functional and Sent(self.target, self.samples).is_served
 
     def between(self, start: float, end: float) -> list[Sample]:
         """Return the samples that were sent from `start` until before `end`."""
@@ -58,7 +64,7 @@ def response(all_series: Sequence[Series], periods: Periods, *, starved: bool = 
         return Response.UNKNOWN, f"the caller was not probed: {PROBE_ADVICE}"
     if any(not sample.ok for series in all_series for sample in series.between(periods.in_place, periods.ended)):
         return _failure(all_series, periods, starved=starved)
-    functional = [series for series in probes if series.target.functional]
+    functional = [series for series in probes if series.is_functional]
     if not functional:
         sent = ", ".join(sorted({series.target.probe or series.target.request for series in probes}))
         return Response.UNKNOWN, f"{sent} shows only that the caller is reachable: {PROBE_ADVICE}"
@@ -82,7 +88,7 @@ def recovery(all_series: Sequence[Series], rolled_back: float, *, waited: bool) 
         if (failed := sum(not sample.ok for sample in latest)) >= MIN_FAILURES:
             counts = f"{failed} of the last {len(latest)} requests {series.target.request}"
             return Recovery.NO, f"{counts} still failed {last - rolled_back:.0f} s after the rollback"
-    if not any(series.target.functional for series in probes):
+    if not any(series.is_functional for series in probes):
         return Recovery.UNKNOWN, "no real request was sent to it"
     for series in probes:
         start = series.samples[-1].start - RECOVERED_FOR_S

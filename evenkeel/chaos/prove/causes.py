@@ -387,7 +387,7 @@ def _falling_back_late(trial: Trial, service: str, until: float) -> Requests | N
     Only the user's own requests count, because the timeout of any other is a guess.
     """
     for requests, sent in _first_calls(trial, service, until):
-        if not (requests.target and requests.target.functional):
+        if not requests.is_defined:
             continue
         outcomes = Counter(outcome(call) for call in sent if call.error)
         if outcomes[Outcome.OK] and outcomes[Outcome.OK] + outcomes[Outcome.TIMEOUT] >= MOST * len(sent):

@@ -23,7 +23,6 @@ class Caveat(Enum):
     """A limit of a result, which changes no verdict."""
 
     FAILED_WHILE_SLOW = auto()
-    ONLY_REACHED = auto()  # health checks were all that the service and its callers were sent
     OTHER_SERVICES = auto()  # its pods have a Service that got no request
     OTHER_PORTS = auto()
     PROBE_NOT_AWAITED = auto()
@@ -36,7 +35,7 @@ def omission(
     """Return why the absence of a weakness says nothing about the subject, if that is so."""
     callers = application.callers_of(subject.service)
     relevant = _reaching(application, trial, subject)
-    is_defined = any(each.is_users or (each.target and each.target.functional) for each in relevant)
+    is_defined = any(each.is_users or each.is_defined for each in relevant)
     if trial.fault.target_of(subject) in trial.unused:
         if application.call(subject).to_pods:
             return Untested(subject, Omission.UNSUPPORTED, "no call to its pods went to a port of its Service")
@@ -71,7 +70,8 @@ def omission(
         if each.lost and (trial.fault.hits_nodes or subject.stage is Stage.AWAY_AT_START)
     ]
     reasons += [f"the work of {name} was done only after a restart of {cure}" for name, cure in trial.resumed.items()]
-    reasons += filter(None, doubts if subject.stage or application.services[subject.service].app.service else ())
+    is_probed = application.services[subject.service].app.service and not application.is_unmeasured(subject.service)
+    reasons += filter(None, doubts if subject.stage or is_probed else ())
     if reasons:
         return Untested(subject, Omission.NOT_MEASURED, reasons[0])
     is_seen = any(each.is_real for each in relevant) or (subject.scenario is not None and bool(relevant))
@@ -88,9 +88,6 @@ def may_have_been_idle(application: Application, trial: Trial, subject: Subject)
 
 def caveats(application: Application, trial: Trial, subject: Subject) -> Iterator[Caveat]:
     """Yield the limits of a tested subject's result, which the summary points out."""
-    reaching = _reaching(application, trial, subject)
-    if reaching and not any(each.is_real for each in reaching):
-        yield Caveat.ONLY_REACHED
     if subject.stage is Stage.SLOW and causes.needing(trial, subject.service):
         yield Caveat.FAILED_WHILE_SLOW
     service = application.services[subject.service]

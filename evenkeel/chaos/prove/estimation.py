@@ -84,4 +84,4 @@ def estimate(
         known=[*build_model(snapshot, profile).dependencies.edges, *recorded.values()],
         measured=[recorded[entry] for entry in current],
     )
-    return Estimates(snapshot, matrix, dataclasses.replace(application, calls=calls), loads)
+    return Estimates(snapshot, matrix, dataclasses.replace(application, calls=calls, is_whole=True), loads)

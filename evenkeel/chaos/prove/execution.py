@@ -15,7 +15,7 @@ from msgspec import structs
 from evenkeel.base import progress
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import EPISODE_GAP_S
-from evenkeel.base.result.plan import Stage
+from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.base.result.verdict import merge
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
@@ -29,10 +29,10 @@ from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
-from evenkeel.chaos.prove import control_group, durations, experiments
+from evenkeel.chaos.prove import control_group, durations, experiments, services
 from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.experiments import Prepared
-from evenkeel.chaos.prove.model import Application, PlannedFault
+from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import STEADY_S, Trial
@@ -44,6 +44,14 @@ LONG_BASELINE_S = 20.0
 POLL_S = 0.2
 PAUSE_POLL_S = 0.5
 UNFINISHED = "the rollout did not finish in time; see why its new pods are not Ready"
+
+
+class UnmeasuredError(Exception):
+    """A fault was not injected, because the clients of these subjects have stopped working."""
+
+    def __init__(self, subjects: Sequence[Subject]) -> None:
+        super().__init__("its requests failed before the fault, so nothing would have measured it")
+        self.subjects = subjects
 
 
 @dataclass
@@ -67,6 +75,7 @@ class Executor:
 
         Raises:
             ClusterError: The cluster can't be read, or the clients can't be started.
+            UnmeasuredError: Nothing would measure some of its subjects.
         """
         traffic = self.traffic
         with ExitStack() as stack:
@@ -74,6 +83,8 @@ class Executor:
             if fault.scenario is None:
                 stack.enter_context(traffic.with_locust())
             steady = self._baseline(application, long=long_baseline)
+            if application.clients and not experiments.needs_own_probes(fault, settings):
+                self._require_clients(application, application.clients, fault, steady)
             application = replace(application, failing=frozenset(self.repairer.broken))
             kills = self._liveness_kills(application)
             cpu_usage = [traffic.context.cluster.cpu_usage()]
@@ -110,6 +121,16 @@ class Executor:
                 if not each.is_failing and len(trial.failures(each)) < control_group.MIN_BYSTANDER_FAILURES:
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
         return result, self.repairer.after(application, trial, is_overloaded=bool(overload))
+
+    def _require_clients(
+        self, application: Application, clients: Clients, fault: PlannedFault, steady: set[str]
+    ) -> None:
+        working = [requests for requests in self.traffic.requests() if requests.name in steady]
+        names = {requests.service for requests in working}
+        has_own = any(requests.is_users for requests in working)
+        clients = replace(clients, measured=clients.measured & names, serving=clients.serving & names, has_own=has_own)
+        if subjects := [subject for subject in fault.subjects if services.unmeasurable(application, clients, subject)]:
+            raise UnmeasuredError(subjects)
 
     def _liveness_kills(self, application: Application) -> Counter[str]:
         namespaces = {name.partition("/")[0] for name in application.services}
@@ -276,7 +297,8 @@ def _targets(application: Application, trial: Trial) -> list[Target]:
         )
         target = structs.replace(target, budget_s=limit_s)
         if each.target is not None:
-            fields = {field: getattr(each.target, field) for field in ("application", "probe", "functional")}
+            fields = {field: getattr(each.target, field) for field in ("application", "probe")}
+            fields |= {"functional": each.is_real, "by_default": not each.target.functional}
             target = structs.replace(target, kind="app", service=each.service, **fields)
         targets.append(target)
     return targets

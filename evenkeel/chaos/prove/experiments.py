@@ -89,7 +89,8 @@ def prepare(
     hit = [name for target in planned.targets for name in application.origins(planned, target)]
     if needs_own_probes(planned, settings):
         names = dict.fromkeys([*hit, *(each.service for each in planned.subjects), *apps])
-        probed = [apps[name] for name in names if apps[name].service or name in planned.targets]
+        measured = {name for name in names if apps[name].service and not application.is_unmeasured(name)}
+        probed = [apps[name] for name in names if name in measured or name in planned.targets]
         # A service that fails already would leave all the others without a baseline.
         failing = [apps.get(name) for name in application.failing if name not in planned.targets]
         probed = [app for app in probed if app not in failing] or probed

@@ -15,9 +15,10 @@ from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row
 from evenkeel.base.result.measurement import at_least_as_measured, measured_cell, worst_measurement
 from evenkeel.base.result.plan import Omission, PlanResult, Stage, Subject, Tested, Untested, Weakness, WeaknessKind
 from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.base.result.services import Evidence
 from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.verdict import with_checks
-from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, strengths
+from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, services, strengths
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
 from evenkeel.chaos.prove.trial import Sighting, Trial
@@ -46,12 +47,13 @@ class Findings:
     suspected: dict[Subject, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
     alone: set[Subject] = field(default_factory=set)  # these must not share a fault any more
     caveats: set[tuple[coverage.Caveat, str]] = field(default_factory=set)  # each with the service that it is about
+    tested_by: dict[str, str] = field(default_factory=dict)  # by service, the real request that a fault has measured
+    unsteady: set[str] = field(default_factory=set)  # services that have failed before a fault
     overloads: int = 0
     _unconfirmed: list[Weakness] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)
     _served: dict[tuple[str, str], str] = field(default_factory=dict)
-    _unsteady: set[str] = field(default_factory=set)  # services that have failed before a fault
-    _steady: set[str] = field(default_factory=set)  # and those that have responded
+    _steady: set[str] = field(default_factory=set)  # services that have responded
     _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
     _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))  # targets, by their shared fault
     _attempts: Counter[Subject] = field(default_factory=Counter)
@@ -115,7 +117,7 @@ class Findings:
         return replace(estimates, rows=rows, evaluated=False)  # only the tested cells decide the verdict
 
     def _final_cell(self, row: Row, estimate: Cell) -> Cell:
-        if estimate.effect in (Effect.OK, Effect.PART) and row.name in self._unsteady - self._steady:
+        if estimate.effect in (Effect.OK, Effect.PART) and row.name in self.unsteady - self._steady:
             return Cell(scenario=estimate.scenario, effect=Effect.UNKNOWN, reason=NEVER_RESPONDED)
         cell = self._measured_cells.get(Subject(row.name, estimate.scenario), estimate)
         return at_least_as_measured(row, cell, self._results)
@@ -123,12 +125,16 @@ class Findings:
     def add(self, application: Application, fault: PlannedFault, result: Result, trial: Trial | None) -> None:
         """Add a fault's result, and its trial if it ran to its end. `application` is from right before it."""
         self._attempts.update(fault.subjects if len(fault.targets) == 1 else ())
+        own_probes = {
+            service.name: service.detail for service in result.services if service.evidence is Evidence.TESTED
+        }
+        result = replace(result, services=[])  # only the plan knows which of them users call
         if trial is None:
             self._results.append(result)
             for subject in fault.subjects:
-                self._give_up(subject, bare_reason(result))
+                self.give_up(subject, bare_reason(result))
             return
-        self._unsteady.update(trial.unsteady)
+        self.unsteady.update(trial.unsteady)
         self._steady.update(each.service for each in trial.requests)
         rows = [service.row for service in application.services.values()]
         outcomes = comparison.compare(rows, fault.subjects, result) if fault.scenario else []
@@ -150,6 +156,8 @@ class Findings:
                 )
             else:
                 self.suspect(application, seen)
+        concluded = {subject.service for subject in fault.subjects if subject in self.tested}
+        self.tested_by |= {name: own_probes[name] for name in concluded & own_probes.keys()}
         in_vain = (each for each in fault.subjects if each.service in trial.unsteady)
         omissions = [self.unmeasured[each] for each in in_vain if each in self.unmeasured]
         if result.verdict is PASS and 0 < len(omissions) == len(fault.subjects):
@@ -231,6 +239,8 @@ class Findings:
             self.unmeasured[subject] = omission
         else:
             self.caveats |= {(each, subject.service) for each in coverage.caveats(application, trial, subject)}
+            for name, request in services.tested_by(application, trial, subject):
+                self.tested_by.setdefault(name, request)
             revision = application.revision(subject)
             self.tested[subject] = Tested(
                 subject=subject, at=model.timestamp(), verdict=merge(verdicts), revision=revision
@@ -269,7 +279,8 @@ class Findings:
                 reason = "it does not even recover from an orderly loss; fix that first"
                 self.unmeasured[gone] = Untested(gone, Omission.UNSUPPORTED, reason)
 
-    def _give_up(self, subject: Subject, reason: str) -> None:
+    def give_up(self, subject: Subject, reason: str) -> None:
+        """List a subject as not measured, so that it gets no further fault."""
         sightings = self.suspected.pop(subject, [])
         self._unconfirmed += [replace(each.weakness, doubt=f"its repetition failed: {reason}") for each in sightings]
         self.tested.pop(subject, None)
@@ -282,7 +293,7 @@ class Findings:
         self.alone.update(fault.subjects if fault.kind in (Stage.SILENT, Stage.SLOW) else ())  # these start no pods
         given_up = [subject for subject in fault.subjects if self._attempts[subject] >= MAX_ATTEMPTS - 1]
         for subject in given_up:
-            self._give_up(subject, reason)
+            self.give_up(subject, reason)
         targets = [replace(each, kind="overloaded", verdict=UNKNOWN, budget_s=None) for each in result.targets]
         verdict = FAIL if result.stop_reason else UNKNOWN if given_up else NOT_APPLICABLE
         self._results.append(replace(result, verdict=verdict, reason=reason, starvation=reason, targets=targets))

@@ -95,6 +95,17 @@ class Call:
 
 
 @dataclass(frozen=True, kw_only=True)
+class Clients:
+    """What the clients can measure, by the names of services."""
+
+    measured: frozenset[str] = frozenset()  # a request to them succeeds
+    serving: frozenset[str] = frozenset()  # a real one does, which may also reach their dependencies
+    has_own: bool = False  # the user has a journey or another client, which may reach any service
+    failed_probes: Mapping[str, str] = field(default_factory=dict)  # the responses to the policy's probes that fail
+    accepted: frozenset[str] = frozenset()  # the policy accepts that they are not tested
+
+
+@dataclass(frozen=True, kw_only=True)
 class Application:
     """The services under test by name, their calls, and the nodes of the cluster."""
 
@@ -106,6 +117,8 @@ class Application:
     max_starts: int = MAX_TARGETS  # the most workloads that may start pods at once
     failing: frozenset[str] = frozenset()  # the services whose requests fail without a fault
     unavailable: Mapping[Kind, str] = field(default_factory=dict)  # why this cluster or account has no such fault
+    clients: Clients | None = None  # None: they are assumed to measure everything
+    is_whole: bool = False  # it has all services of its namespaces
     debt: Debt = field(default_factory=Debt, compare=False)  # the outages that the baseline accepts
 
     def subjects(self) -> list[Subject]:
@@ -114,6 +127,10 @@ class Application:
         own = [Subject(row.name, scenario) for row in rows for scenario in (Scenario.POD, Scenario.ROLLOUT)]
         cells = [Subject(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault]
         return list(dict.fromkeys([*(call.subject(stage) for call in self.calls for stage in Stage), *own, *cells]))
+
+    def is_unmeasured(self, service: str) -> bool:
+        """Return whether a service is known to have no working requests of its own."""
+        return self.clients is not None and service not in self.clients.measured
 
     def has_call(self, subject: Subject) -> bool:
         """Return whether the call that `subject` names is known."""

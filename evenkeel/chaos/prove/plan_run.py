@@ -19,6 +19,7 @@ from evenkeel.base.result.dependencies import Observations
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested, Weakness
 from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.chaos.checks.verdict import with_checks
 from evenkeel.chaos.clients.functions.journeys import JourneyError
 from evenkeel.chaos.clients.prober.prober import ProberError
@@ -34,13 +35,14 @@ from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.prove import estimation, health, peak_load, recording, reproducers
 from evenkeel.chaos.prove.dependency_observation import observe_cluster, unknown_calls
-from evenkeel.chaos.prove.execution import Executor
+from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.late_damage import LAST_WATCH_S, LateDamage
 from evenkeel.chaos.prove.model import Application, Plan, PlannedFault
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.replanning import Replanner
 from evenkeel.chaos.prove.scope import Scope, rights_advice
+from evenkeel.chaos.prove.services import results as service_results
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import Sighting
 from evenkeel.chaos.prove.urgency import current_results
@@ -126,8 +128,21 @@ class PlanRun:
         }
         max_starts = max(1, application.max_starts >> self.findings.overloads)
         return dataclasses.replace(
-            application, services=services, max_starts=max_starts, unavailable=self._replanner.unavailable
+            application,
+            services=services,
+            max_starts=max_starts,
+            unavailable=self._replanner.unavailable,
+            clients=self._traffic.clients,
         )
+
+    def services(self, *, expected: bool = False) -> list[ServiceResult]:
+        """Return which services are tested so far or, if `expected`, will be by their own requests."""
+        application, responses = self.application, self._traffic.responses
+        names = {subject.service for subject in self.scope.subjects(application)}
+        serving = {name: result.detail for name, result in responses.items() if result.evidence is Evidence.TESTED}
+        if expected:
+            return service_results(application, names & responses.keys(), responses, serving)
+        return service_results(application, names, responses, self.findings.tested_by)
 
     @property
     def problems(self) -> list[str]:
@@ -150,6 +165,10 @@ class PlanRun:
             preparation.require_permission(self.settings)
             with interrupt.graceful_shutdown():
                 self._traffic.start()
+                responses = self._traffic.responses.values()
+                self.findings.unsteady |= {
+                    result.name for result in responses if result.evidence is Evidence.NOT_REACHED
+                }
                 with self._traffic.with_locust():
                     self._observe(self.settings)
                 self._traffic.require_done_work()
@@ -174,7 +193,13 @@ class PlanRun:
         self._repairer.rolled_out = {target for fault in rollouts for target in fault.targets}
         while self.plan.faults and not was_interrupted():
             on_start(fault := self.plan.faults[0])
-            result = self._run_fault(fault)
+            try:
+                result = self._run_fault(fault)
+            except UnmeasuredError as error:
+                for subject in error.subjects:
+                    self.findings.give_up(subject, str(error))
+                self._plan_again(fault)
+                continue
             on_result(fault)
             if was_interrupted():
                 break

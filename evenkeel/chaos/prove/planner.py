@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from evenkeel.base.result.plan import Omission, Subject, Tested, Untested
-from evenkeel.chaos.prove import durations, grouping
+from evenkeel.chaos.prove import durations, grouping, services
 from evenkeel.chaos.prove.model import Aim, Application, Kind, Plan, PlannedFault
 from evenkeel.chaos.prove.targets import UnsupportedError, targets_for
 from evenkeel.chaos.prove.urgency import urgency
@@ -78,6 +78,8 @@ def _options(
             continue
         if reason := constraints.unavailable.get(subject.kind):
             untested.append(Untested(subject, Omission.NOT_APPLICABLE, reason))
+        elif application.clients and (omitted := services.unmeasurable(application, application.clients, subject)):
+            untested.append(omitted)
         elif permitted := [target for target in targets if Aim(subject.kind, target) not in refused]:
             options[subject.kind][subject] = permitted
         else:

@@ -10,7 +10,7 @@ from evenkeel.chaos.prove.trial import Trial
 
 def measure(application: Application, trial: Trial, call: Call) -> DependencyOutcome | None:
     """Return whether the caller needs its dependency. Only the user's own requests can show that it does not."""
-    defined = [each for each in trial.of([call.caller]) if each.target is not None and each.target.functional]
+    defined = [each for each in trial.of([call.caller]) if each.is_defined]
     recovers = Recovery.NO if call.caller in trial.restarted else Recovery.UNKNOWN
     sent = [(each, each.started_between(trial.in_place, trial.lifted)) for each in (*defined, *trial.of([""]))]
     hanging = causes.hanging(trial, call.caller)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import dataclasses
 import time
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -12,11 +13,13 @@ from math import inf
 from msgspec.structs import replace
 
 from evenkeel.base import progress
+from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.probes import placements, routes, service_requests, startup
-from evenkeel.chaos.clients.probes.service_requests import LIFETIME_S, Sender
+from evenkeel.chaos.clients.probes import network_policy, placements, routes, served, service_requests, startup
+from evenkeel.chaos.clients.probes.served import Sent
+from evenkeel.chaos.clients.probes.service_requests import HANG_S, LIFETIME_S, WARM_UP_S, Sender
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context import application as workloads
@@ -25,7 +28,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import by_name
 from evenkeel.chaos.history.follower import Follower
 from evenkeel.chaos.history.pod_lives import PodLife, PodLives
-from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.model import Application, Clients
 from evenkeel.chaos.prove.trial import Requests
 from evenkeel.kube.rest import Rest
 
@@ -48,6 +51,8 @@ class Traffic:
         self.context = ExperimentContext(cluster, Rest.for_cluster(cluster), probed)
         self.ignored: set[str] = set()  # the services that somebody else has broken during the run
         self.targets: Sequence[Target] = ()
+        self.clients = self._expected_clients(application)
+        self.responses: dict[str, ServiceResult] = {}  # by service, before any fault
         self._journeys = [Journey(reference) for reference in self._profile.journeys]
         self._locust: UserTraffic | None = None
         self._stack = ExitStack()
@@ -56,6 +61,23 @@ class Traffic:
         self._sender_started = self._started = time.monotonic()
         self._sent: Counter[str] = Counter()
         self._failed: Counter[str] = Counter()
+
+    def _expected_clients(self, application: Application) -> Clients:
+        """Return what the clients can measure if all of their requests succeed."""
+        settings, profile = self._settings, self._profile
+        has_route = set(service_requests.allowed_routes(profile)) - {routes.DNS}
+        probed = frozenset(
+            name
+            for name, service in self._services.items()
+            if (has_route and service.app.service) or settings.app_url or service.aliases & profile.probes.keys()
+        )
+        accepted = frozenset(
+            name
+            for name, service in application.services.items()
+            if profile.accepts_untested(name, *service.aliases, *(ref.split()[-1] for ref in service.row.workloads))
+        )
+        own = (profile.journeys, profile.objectives, settings.data_url, locustfile.configured(settings, profile))
+        return Clients(measured=probed, serving=probed, has_own=any(own), accepted=accepted)
 
     def start(self) -> None:
         """Begin to follow the pods, to send requests and to run the journeys.
@@ -74,8 +96,41 @@ class Traffic:
             self._stack.callback(journey.stop)
             journey.start()
         progress.report("starting the clients")
-        self.targets = service_requests.as_real_clients(service_requests.requests_for(self.context, self._profile))
+        warm_at = time.monotonic() + WARM_UP_S
+        choice = service_requests.requests_for(self.context, self._profile)
+        self.targets = service_requests.as_real_clients(choice.targets)
         self.keep_sending()
+        assert self._sender is not None
+        sent = service_requests.first_responses(self._sender, max(HANG_S + 2, warm_at - time.monotonic()))
+        self._note_responses([*choice.rejected, *sent])
+        self._warn_if_blocked([*choice.rejected, *sent])
+        # What has never succeeded would look like the damage of the first fault.
+        self.targets = [request.target for request in sent if request.has_succeeded]
+
+    def _note_responses(self, sent: Sequence[Sent]) -> None:
+        allowed = service_requests.allowed_routes(self._profile)
+        measured, failed_probes = set(), {}
+        for name, service in self._services.items():
+            own = [request for request in sent if self._rows.get(request.target.service) == name]
+            if failed := [request for request in own if request.target.from_profile and not request.has_succeeded]:
+                failed_probes[name] = served.describe(failed)
+            elif self._settings.app_url or served.can_measure(own, accepted=name in self.clients.accepted):
+                measured.add(name)
+            if service.app.service:
+                self.responses[name] = served.judge(name, own, allowed)
+        serving = frozenset(name for name, result in self.responses.items() if result.evidence is Evidence.TESTED)
+        self.clients = dataclasses.replace(
+            self.clients, measured=frozenset(measured), serving=serving, failed_probes=failed_probes
+        )
+
+    def _warn_if_blocked(self, sent: Sequence[Sent]) -> None:
+        silent = [request.target for request in sent if not (request.has_response or request.target.outside)]
+        names = sorted({self._rows.get(target.service, target.service) for target in silent} - self.clients.measured)
+        for placement in placements.candidates(self.context, ())[:1] if names else ():
+            if not startup.network_advice(self.context, placement, silent):  # which the pods' start has shown
+                progress.report(
+                    f"no response from {', '.join(names)}. {network_policy.general_advice(placement.namespace)}"
+                )
 
     def dry_run(self) -> str:
         """Return a warning about what may block the probe pods, if anything. Raises `KeptOutError` or `RestError`."""
@@ -103,9 +158,7 @@ class Traffic:
     @contextmanager
     def doubled(self, services: Collection[str]) -> Iterator[None]:
         """Send twice as many real requests to these services during a `with` statement. The others are not read."""
-        real = [
-            each for each in self.targets if service_requests.is_real(each) and self._rows[each.service] in services
-        ]
+        real = [each for each in self.targets if each.is_real and self._rows[each.service] in services]
         with service_requests.sending(self.context, real):
             yield
 

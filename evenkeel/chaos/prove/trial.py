@@ -12,6 +12,7 @@ from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.chaos.clients.probes import service_requests
+from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.prove.model import PlannedFault
@@ -39,7 +40,12 @@ class Requests:
     @property
     def is_real(self) -> bool:
         """Whether they show more than that a service is reachable."""
-        return self.target is None or service_requests.is_real(self.target)
+        return self.target is None or Sent(self.target, self.history.calls).is_served
+
+    @property
+    def is_defined(self) -> bool:
+        """Whether they are real, and a probe of the policy."""
+        return self.target is not None and self.target.functional and self.is_real
 
     @property
     def is_stateless(self) -> bool:

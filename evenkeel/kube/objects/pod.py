@@ -17,6 +17,13 @@ from evenkeel.kube.objects.base import (
 )
 
 
+class HTTPHeader(Model):
+    """A header of an `httpGet` action."""
+
+    name: str = ""
+    value: FreeText = ""
+
+
 class HTTPGet(Model):
     """The `httpGet` action of a probe or lifecycle hook."""
 
@@ -24,6 +31,7 @@ class HTTPGet(Model):
     port: int | str = 0
     scheme: str = "HTTP"
     host: FreeText = ""  # defaults to the pod's IP address
+    http_headers: list[HTTPHeader] | None = None
 
 
 class TCPSocket(Model):

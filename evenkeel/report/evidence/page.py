@@ -108,7 +108,7 @@ def _worst_target(targets: Iterable[Target]) -> Target | None:
 
 
 def _probes(tested: Iterable[TestedFault]) -> dict[str, tuple[list[str], bool]]:
-    """Return what was sent to each application, and whether every experiment sent it a user-defined request."""
+    """Return what was sent to each application, and whether every experiment sent it a request that it served."""
     sent: dict[str, dict[str, None]] = defaultdict(dict)
     functional: dict[str, bool] = {}
     for experiment in (experiment for fault in tested for experiment in fault.experiments):

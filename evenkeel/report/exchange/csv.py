@@ -1,4 +1,4 @@
-"""A CSV table with one row for each matrix cell, fault, recovery time, control and finding."""
+"""A CSV table with one row for each matrix cell, fault, recovery time, control, finding and service."""
 
 from __future__ import annotations
 
@@ -32,6 +32,9 @@ def render(run: Run) -> str:
         writer.writerow(
             [*map(escape_cell, texts), seconds, escape_cell(point.title), escape_cell(owners.get(subject, ""))]
         )
+    for service in run.services:
+        texts = (run.id, run.started, run.cluster.label, "service", service.name, service.evidence, service.verdict)
+        writer.writerow([*map(escape_cell, texts), "", escape_cell(service.detail), ""])
     return out.getvalue()
 
 

@@ -103,6 +103,14 @@ def _gauges(run: Run) -> Iterator[tuple[str, str, Samples]]:
         "Findings of a control, excluding waived and advisory ones.",
         [({"control": control}, count) for control, count in violations.items()],
     )
+    yield (
+        "service_state",
+        "Whether a service was tested, only reachable or not reached: 1 if that keeps the run from passing.",
+        [
+            ({"service": service.name, "evidence": service.evidence.value}, STATE_VALUES.get(service.verdict, 0))
+            for service in run.services
+        ],
+    )
     yield "fault_state", f"Verdict of a fault: {STATE_HELP}.", samples(Kind.FAULT, _state, "fault")
     yield "recovery_seconds", "Duration of an outage or a recovery.", samples(Kind.RECOVERY, seconds, "fault", "what")
     yield (

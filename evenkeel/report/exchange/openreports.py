@@ -13,7 +13,7 @@ from typing import Any
 import yaml
 
 from evenkeel.base.result.model import Finding, Run, Verdict, parse_timestamp
-from evenkeel.report import wording
+from evenkeel.report import services, wording
 
 API_VERSION = "openreports.io/v1alpha1"
 RESULT_BY_VERDICT = {
@@ -35,7 +35,7 @@ Object = dict[str, Any]
 def render(run: Run) -> str:
     """Return the reports as YAML documents. Their names are constant, so each run replaces the previous reports."""
     results_by_namespace: dict[str, list[Object]] = defaultdict(list)
-    for control in run.controls:
+    for control in services.with_controls(run):
         policy = {"policy": control.id, "category": control.layer or "other"}
         policy |= {"severity": control.severity} if control.severity in wording.SEVERITIES else {}
         if not control.findings:

@@ -15,7 +15,7 @@ from urllib.parse import quote
 import msgspec
 
 from evenkeel.base.result.model import Control, Experiment, Finding, Run, State, Verdict
-from evenkeel.report import coverage, points, wording
+from evenkeel.report import coverage, points, services, wording
 
 SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json"
 LEVELS = {"critical": "error", "high": "error", "medium": "warning"}
@@ -26,11 +26,12 @@ Object = dict[str, Any]
 
 def render(run: Run) -> str:
     """Return a SARIF log that contains one run."""
-    rules = [_rule(c.id, c.title, c.why, c.remedy or c.how, _level(c), c.layer or "other") for c in run.controls]
+    controls = services.with_controls(run)
+    rules = [_rule(c.id, c.title, c.why, c.remedy or c.how, _level(c), c.layer or "other") for c in controls]
     faults = {points.fault_name(e): e.title or e.name for e in run.experiments}
     rules += [_rule(name, title, title, title, "error", "recovery") for name, title in faults.items()]
     rule_indexes = {rule["id"]: number for number, rule in enumerate(rules)}
-    results = [result for control in run.controls for result in _control_results(control)]
+    results = [result for control in controls for result in _control_results(control)]
     results += [_fault_result(e) for e in run.experiments if e.verdict in (Verdict.FAIL, Verdict.UNKNOWN)]
     for result in results:
         result["ruleIndex"] = rule_indexes[result["ruleId"]]
@@ -61,6 +62,7 @@ def _invocation(run: Run) -> Object:
     notifications += [
         ("warning", f"{gap.name} was not evaluated: {gap.reason}") for gap in coverage.distinct_gaps([run])
     ]
+    notifications += [("note", services.describe(service)) for service in run.services]
     invocation: Object = {
         "executionSuccessful": run.state is State.FINISHED and not run.problems and covered,
         "startTimeUtc": run.started,

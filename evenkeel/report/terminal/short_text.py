@@ -21,6 +21,7 @@ from evenkeel.report import (
     matrix_notes,
     next_step,
     service_counts,
+    services,
     table,
     teams,
     weaknesses,
@@ -91,6 +92,8 @@ def render(
     growing = list(range(len(sections)))
     while growing:
         growing = [index for index in growing if grow(index)]
+    if policy := services.policy_advice(runs[0].services):  # in full, or it could not be pasted
+        blocks.insert(-1, ["", policy])
     if advice:
         blocks.insert(-1, lines(_Section(summary.print_advice), 0))
     return "\n".join(line for block in blocks for line in block)
@@ -158,6 +161,8 @@ class _Summary:
             console.print("", *paragraphs, sep="\n", style="bold")
         if report_only := environment_headline.report_only(self.all_runs):
             console.print(report_only)
+        if tested := services.summary(self.runs[0].services):
+            console.print(_entry(tested))
 
     def _print_environments(self, console: BufferedConsole, count: int) -> None:
         if len(self.all_runs) == 1:

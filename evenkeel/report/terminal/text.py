@@ -12,7 +12,7 @@ from evenkeel.base.result.matrix import Matrix, Row
 from evenkeel.base.result.model import Control, Finding, Run, Verdict, VerdictCounts
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.result.verdict import VERDICTS
-from evenkeel.report import coverage, matrix, matrix_notes, teams, weaknesses, wording
+from evenkeel.report import coverage, matrix, matrix_notes, services, teams, weaknesses, wording
 from evenkeel.report.fixes import fixable_rows, fixes_title, rank_fixes
 from evenkeel.report.terminal import matrix_table, measurements
 from evenkeel.report.terminal.console import STYLES, BufferedConsole, new_table, print_list
@@ -30,6 +30,8 @@ def render(run: Run, *, width: int = 100, color: bool = False, brief: bool = Fal
     if headline := matrix.run_headline(run):
         console.print()
         console.print(headline, style="bold")
+    if run.services:
+        console.print(services.summary(run.services))
     found = weaknesses.of_run(run)
     to_fix = [(f"{number}.", _plain(weaknesses.with_remedy(each))) for number, each in enumerate(found.to_fix, 1)]
     print_list(console, "Fix first", to_fix)
@@ -37,6 +39,8 @@ def render(run: Run, *, width: int = 100, color: bool = False, brief: bool = Fal
         _print_matrix(console, run, run.matrix)
     for title, lines in found.remarks.items():
         print_list(console, title, [("-", _plain(line)) for line in lines])
+    if policy := services.policy_advice(run.services):
+        console.print("", policy, sep="\n")
     if run.diff_from_earlier is not None:
         console.print("", wording.describe_diff(run.diff_from_earlier), sep="\n")
     _print_teams(console, run)

@@ -20,6 +20,7 @@ from msgspec.structs import replace
 from evenkeel.audit.header import profile_header
 from evenkeel.base import profile
 from evenkeel.base.result.probe_summary import REACHABLE_ONLY
+from evenkeel.base.result.services import Evidence
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import health, user_probes
 from evenkeel.chaos.context.settings import Settings
@@ -31,6 +32,7 @@ from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.report import origin
+from evenkeel.report.services import policy_advice
 from tests.adversarial.secrets.authority import Authority
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service
@@ -56,7 +58,7 @@ def token(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def with_probes(settings: Settings, *probes: dict[str, Any], key: str = "reference/web", **values: Any) -> Settings:
-    file = Path(settings.run_directory).with_name("profile.yaml")
+    file = Path(settings.run_directory).with_name(f"profile-{time.monotonic_ns()}.yaml")  # policies are cached by path
     defaults = {"extends": "lab", "inside": ["service"], "budgets": {"F-01": {"app": 10}}}
     file.write_text(yaml.safe_dump(defaults | {"probes": {key: list(probes)} if probes else {}} | values))
     return replace(settings, app_url="", policy=str(file))
@@ -136,12 +138,33 @@ def test_a_grpc_readiness_probe_is_used_by_default_and_shows_only_reachability(
     assert REACHABLE_ONLY in " ".join(result_text(result).split())
 
 
-def test_an_application_that_was_not_probed_is_named_and_so_are_unsent_probes(api: FakeApi, settings: Settings) -> None:
+def test_a_fault_that_nothing_measures_is_refused_until_the_advice_is_followed(
+    api: FakeApi, settings: Settings, kubelet: FakeKubelet
+) -> None:
+    def follow(result: Result) -> Result:
+        assert (result.injected, result.verdict) == (None, "unknown"), result.reason
+        policy = yaml.safe_load(policy_advice(result.services).replace("YOUR-HOST", "shop.example"))
+        return runner.run("pod-kill", with_probes(settings, **policy))
+
+    with http_server(lambda request: response(200 if request.headers["host"] == "shop.example" else 400)) as (port, _):
+        create_service(api, "web", ports=[{"name": "http", "port": port}])
+        assert runner.plan("pod-kill", with_probes(settings, inside=[])).refusals
+        rejected = follow(runner.run("pod-kill", with_probes(settings, inside=[])))
+        assert "status 400" in rejected.reason
+        assert [service.evidence for service in follow(rejected).services] == [Evidence.TESTED]
+
+
+def test_the_default_request_has_the_headers_of_the_readiness_probe_and_unsent_probes_are_named(
+    api: FakeApi, settings: Settings, kubelet: FakeKubelet
+) -> None:
     create_service(api, "other", selector={"app": "other"})
-    result = runner.run("pod-kill", with_probes(settings, {}, key="reference/other", inside=[]))
-    assert result.unprobed == ["Deployment reference/web"]
-    assert result.verdict == "unknown"
-    assert "Deployment reference/web was not probed, so this result says nothing about it" in result.reason
+    with http_server(lambda request: response(200 if request.headers.get("x-key") == SECRET else 400)) as (port, _):
+        check = {"path": "/ready", "port": port, "httpHeaders": [{"name": "X-Key", "value": SECRET}]}
+        api.template["spec"]["containers"] = [{"readinessProbe": {"httpGet": check}}]
+        create_service(api, "web", ports=[{"port": port}])
+        result = runner.run("pod-kill", with_probes(settings, {}, key="reference/other"))
+    assert [(service.evidence, service.detail) for service in result.services] == [(Evidence.TESTED, "GET /")]
+    assert SECRET.encode() not in msgspec.json.encode(result)
     assert "not sent to reference/other" in result_text(result)
 
 

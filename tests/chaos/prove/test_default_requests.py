@@ -46,5 +46,5 @@ def test_a_page_is_awaited_only_while_it_may_be_warming_up(
 
     monkeypatch.setattr(service_requests, "sending", lambda *_: nullcontext(sender))
     monkeypatch.setattr(service_requests, "attempts", each_second)
-    working = service_requests._working(MagicMock(), [target], WARM_UP_S)
+    working = service_requests.try_pages(MagicMock(), [target], WARM_UP_S).targets
     assert (bool(working), sender.series()[0].history.end) == (is_used, waits_s)

@@ -69,7 +69,7 @@ def start(project: Path, api: FakeApi, shop: Shop, quick: Path, state: Path) -> 
     policy = project / "policy.yaml"
     policy.write_text("extends: lab\nbudgets: {F-01: {app: 5}}\n")
     cluster = ["--kubeconfig", str(api.kubeconfig(project)), "--context", "fake", f"--policy={policy}"]
-    traffic = ["--app-url", f"{api.url}/healthz", "--locust-host", shop.url]
+    traffic = ["--app-url", f"{api.url}/orders", "--locust-host", shop.url]
 
     def start_pytest(tests: str, *options: str) -> subprocess.Popen[str]:
         (project / "test_it.py").write_text(tests)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from typing import Any
 from urllib.parse import urlsplit
 
 import msgspec
@@ -50,6 +51,12 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     outside: bool = False  # it is sent from this machine, and not from a probe pod
     from_profile: bool = False  # it must be sent, and its request may hold secrets
     service_proxy: bool = False  # it passes through the API server, so it also fails when that does
+    example: dict[str, Any] = {}  # an entry of the policy's `probes` for the same port, without secrets
+
+    @property
+    def is_real(self) -> bool:
+        """Return whether it asks for more than a connect or a health check. `Sent.is_served` judges the response."""
+        return self.functional or (self.protocol == "http" and self.probe == self.request)
 
     @property
     def protocol(self) -> str:

@@ -12,28 +12,33 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.kube.objects.pod import PodTemplate, Probe
 
 CONVENTIONAL_PATHS = ("/healthz", "/livez", "/readyz", "/health")
+_PROBERS_OWN_HEADERS = ("connection", "content-length", "transfer-encoding")
 
 
 class HealthCheck(NamedTuple):
-    """The scheme and path of a probe's URL. For gRPC the path is the name of the service."""
+    """The scheme, path and headers of a probe. For gRPC the path is the name of the service."""
 
     scheme: str
     path: str
+    headers: dict[str, str]
 
 
-def health_check_at_port(port: int | str, template: PodTemplate) -> HealthCheck | None:
-    """Return the plain HTTP or gRPC check that kubelets send to this container port, if there is one.
+def health_checks_at_port(port: int | str, template: PodTemplate) -> Iterator[HealthCheck]:
+    """Yield the HTTP, HTTPS and gRPC checks that kubelets send to this container port.
 
     Liveness comes first: a terminating pod may report that it is not ready, and serve on until every proxy knows.
     """
     number = port_number(port, template)
     for _, probe in _probes(template, "liveness", "readiness"):
         get = probe.http_get
-        if get is not None and get.scheme == "HTTP" and not get.host and port_number(get.port, template) == number:
-            return HealthCheck("http", "/" + get.path.removeprefix("/"))
+        if get is not None and not get.host and port_number(get.port, template) == number:
+            given = {header.name.title(): header.value.strip() for header in get.http_headers or ()}
+            headers = {
+                name: value for name, value in given.items() if value and name.lower() not in _PROBERS_OWN_HEADERS
+            }
+            yield HealthCheck(get.scheme.lower(), "/" + get.path.removeprefix("/"), headers)
         if probe.grpc is not None and probe.grpc.port == number:
-            return HealthCheck("grpc", "/" + quote(probe.grpc.service or ""))
-    return None
+            yield HealthCheck("grpc", "/" + quote(probe.grpc.service or ""), {})
 
 
 def port_number(port: int | str, template: PodTemplate) -> int:
@@ -52,7 +57,8 @@ def classify_target(target: Target, template: PodTemplate, *, by_user: bool) -> 
     probe = target.request
     functional = False
     if target.protocol == "http":
-        role = _role(target.path, template) if target.method in ("GET", "HEAD") else ""
+        is_home_page = target.from_profile and target.path == "/"  # many sites also use it as their health check
+        role = _role(target.path, template) if target.method in ("GET", "HEAD") and not is_home_page else ""
         probe += f" ({role} path)" if role else ""
         functional = not role
     elif target.protocol == "tcp":

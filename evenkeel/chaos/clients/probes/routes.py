@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Any
 
 import msgspec
 
@@ -21,6 +23,8 @@ HEADLESS = "headless"
 NODE_PORT = "node-port"
 DNS = "dns"
 NODE_PLACEHOLDER = "{node}"  # each client replaces it with the address of its own node
+MANAGEMENT_PORT_WORDS = frozenset({"metrics", "prometheus", "exporter", "health", "healthz", "management", "admin"})
+COMMON_HTTP_PORTS = (3000, 5000, 8000, 8080)  # only to choose the example in a message
 DEFAULT_TARGET = Target(name=DNS, kind=DNS, url="", interval_s=INTERVAL_S, good_status=(200, 399))  # as for kubelets
 DNS_TARGET = msgspec.structs.replace(
     DEFAULT_TARGET, url="dns://kubernetes.default.svc", expect="$(KUBERNETES_SERVICE_HOST)"
@@ -31,7 +35,7 @@ DNS_TARGET = msgspec.structs.replace(
 def default_targets(
     rest: Rest, applications: Sequence[Application], wanted: Sequence[str], text: str = ""
 ) -> list[Target]:
-    """Return a target for each application and each route in `wanted` that one of its Services offers.
+    """Return a health check for each application and each route in `wanted` that one of its Services offers.
 
     A successful response of the first application must contain `text`.
 
@@ -40,33 +44,98 @@ def default_targets(
     """
     targets = [DNS_TARGET] if DNS in wanted else []
     for app in applications:
-        services = rest.items(resource_path("services", app.namespace), Service)
-        template = application.workload(rest, app).spec.template
-        selecting = [service for service in services if selects(service, template)]
-        selecting.sort(key=lambda service: (service.name != app.service, service.name))
-        if app.service and app.is_custom:  # its other Services may lead to other pods
-            selecting = selecting[:1]
-        by_route: dict[str, Target] = {}
-        for service in selecting:
-            ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
-            if not ports:
-                continue
-            scheme, path = health.health_check_at_port(ports[0].target, template) or ("tcp", "")
-            if text and scheme != "http":
-                scheme = "http"
-                path = "/"
-            for route, address in addresses(service, ports[0], app.namespace, template).items():
-                name = f"{route} {app.namespace}/{service.name}"
-                if route in wanted and route not in by_route:
-                    url = f"{scheme}://{address}{path}"
-                    target = msgspec.structs.replace(
-                        DEFAULT_TARGET, name=name, kind="app", application=str(app), url=url, expect=text
-                    )
-                    target = msgspec.structs.replace(target, service=f"{app.namespace}/{service.name}")
-                    by_route[route] = health.classify_target(target, template, by_user=False)
-        targets += by_route.values()
+        targets += _on_each_route(rest, app, wanted, partial(_health_check, text), expect=text)
         text = ""
     return targets
+
+
+def pages(rest: Rest, app: Application, wanted: Sequence[str], path: str = "/") -> list[Target]:
+    """Return a GET request for each route in `wanted` to a port that is said to speak HTTP. Raises `RestError`."""
+    targets = _on_each_route(rest, app, wanted, partial(_page, path))
+    return [target for target in targets if not app.service or target.service == f"{app.namespace}/{app.service}"]
+
+
+_Request = tuple[ServicePort, health.HealthCheck]
+
+
+def _health_check(text: str, ports: Sequence[ServicePort], template: PodTemplate) -> _Request:
+    checks = health.health_checks_at_port(ports[0].target, template)
+    connect = health.HealthCheck("tcp", "", {})
+    check = next((check for check in checks if check.scheme != "https"), connect)  # probe pods have no TLS
+    return ports[0], health.HealthCheck("http", "/", {}) if text and check.scheme != "http" else check
+
+
+def _page(path: str, ports: Sequence[ServicePort], template: PodTemplate) -> _Request | None:
+    """The home page of an exporter or of a management port says nothing about the application."""
+    own = [port for port in ports if path != "/" or MANAGEMENT_PORT_WORDS.isdisjoint(port.name.split("-"))]
+    for port in own:
+        if _scheme(port, template) == "http" and (port is own[0] or _declared_scheme(port) == "http"):
+            return port, health.HealthCheck("http", path, _headers(port, template))
+    return None
+
+
+def _declared_scheme(port: ServicePort) -> str:
+    words = (port.app_protocol, *port.name.split("-"), {80: "http", 443: "https"}.get(port.port))
+    return next((scheme for word in words for scheme in ("http", "https", "grpc") if word == scheme), "tcp")
+
+
+def _scheme(port: ServicePort, template: PodTemplate) -> str:
+    return next((check.scheme for check in health.health_checks_at_port(port.target, template)), _declared_scheme(port))
+
+
+def _headers(port: ServicePort, template: PodTemplate) -> dict[str, str]:
+    checks = health.health_checks_at_port(port.target, template)
+    return {name: value for check in checks for name, value in check.headers.items()}
+
+
+def _example(port: ServicePort, template: PodTemplate) -> dict[str, Any]:
+    """Return an entry of `probes` for the port. Of gRPC, a probe can only send the health check."""
+    scheme = _scheme(port, template)
+    if scheme == "grpc":
+        return {}
+    if scheme == "https":
+        return {"port": port.port, "path": "/", "service_proxy": "https"}
+    if scheme == "tcp" and port.port not in COMMON_HTTP_PORTS:
+        return {"port": port.port, "type": "tcp", "body": "REQUEST", "expect_text": "RESPONSE"}
+    names = [name for name in _headers(port, template) if name != "Authorization"]
+    headers = {name: f"YOUR-{name.upper()}" for name in names}  # their values may be secrets
+    return {"port": port.port, "path": "/"} | ({"headers": headers} if headers else {})
+
+
+def _on_each_route(
+    rest: Rest,
+    app: Application,
+    wanted: Sequence[str],
+    choose: Callable[[Sequence[ServicePort], PodTemplate], _Request | None],
+    expect: str = "",
+) -> list[Target]:
+    services = rest.items(resource_path("services", app.namespace), Service)
+    template = application.workload(rest, app).spec.template
+    selecting = [service for service in services if selects(service, template)]
+    selecting.sort(key=lambda service: (service.name != app.service, service.name))
+    if app.service and app.is_custom:  # its other Services may lead to other pods
+        selecting = selecting[:1]
+    by_route: dict[str, Target] = {}
+    for service in selecting:
+        ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
+        if not ports or (chosen := choose(ports, template)) is None:
+            continue
+        port, request = chosen
+        for route, address in addresses(service, port, app.namespace, template).items():
+            if route in wanted and route not in by_route:
+                target = msgspec.structs.replace(
+                    DEFAULT_TARGET,
+                    name=f"{route} {app.namespace}/{service.name}",
+                    kind="app",
+                    application=str(app),
+                    service=f"{app.namespace}/{service.name}",
+                    url=f"{request.scheme}://{address}{request.path}",
+                    headers=request.headers,
+                    expect=expect,
+                    example=_example(port, template),
+                )
+                by_route[route] = health.classify_target(target, template, by_user=False)
+    return list(by_route.values())
 
 
 def selects(service: Service, template: PodTemplate) -> bool:

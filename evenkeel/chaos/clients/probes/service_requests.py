@@ -28,18 +28,15 @@ from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample, conclusive
-from evenkeel.chaos.clients.probes import client, health, placements, routes, startup, user_probes
+from evenkeel.chaos.clients.probes import client, placements, routes, startup, user_probes
 from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
-from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.state import state_directory
-from evenkeel.kube.objects.networking import Service, ServicePort
-from evenkeel.kube.objects.pod import PodTemplate
-from evenkeel.kube.rest import resource_path
 
 HANG_S = 10.0  # the longest timeout that a probe pod supports
 DEFAULT_TIMEOUT_S = 2.0
@@ -61,7 +58,14 @@ class Series(Struct, frozen=True):
     history: CallHistory
 
 
-def requests_for(context: ExperimentContext, profile: Profile, warm_up_s: float = WARM_UP_S) -> list[Target]:
+class Choice(Struct, frozen=True):
+    """The requests to send, and the failed calls of the default requests that were tried in vain."""
+
+    targets: list[Target] = []
+    rejected: list[Sent] = []
+
+
+def requests_for(context: ExperimentContext, profile: Profile, warm_up_s: float = WARM_UP_S) -> Choice:
     """Return the policy's requests to the applications, and a default for each application that has none.
 
     The default is `GET /` if its Service responds to that within `warm_up_s` seconds, which a probe pod tries.
@@ -75,12 +79,10 @@ def requests_for(context: ExperimentContext, profile: Profile, warm_up_s: float 
     defined = user_probes.from_profile(context, profile)
     targets = [*defined.inside, *defined.outside]
     others = [app for app in context.applications if not any(_leads_to(target, app) for target in targets)]
-    pages = {app: page for app in others if (page := _page(context, app))}
-    working = _working(context, list(pages.values()), warm_up_s)
+    pages = try_pages(context, [page for app in others if (page := _page(context, app))], warm_up_s)
     for app in others:
-        if found := [page for page in working if _leads_to(page, app)] or _health_checks(context, app)[:1]:
-            targets += found
-    return targets
+        targets += [page for page in pages.targets if _leads_to(page, app)] or _health_checks(context, app)[:1]
+    return Choice(targets, pages.rejected)
 
 
 def named_request(context: ExperimentContext, profile: Profile, request: str, warm_up_s: float) -> list[Target]:
@@ -97,7 +99,7 @@ def named_request(context: ExperimentContext, profile: Profile, request: str, wa
     app = context.applications[0]
     page = _page(context, app, request.removeprefix("GET ")) if request.startswith("GET /") else None
     if page is not None:
-        found = _working(context, [page], warm_up_s)
+        found = try_pages(context, [page], warm_up_s).targets
     else:
         found = [each for each in _health_checks(context, app) if each.request == request]
     if not found:
@@ -111,31 +113,10 @@ def allowed_routes(profile: Profile) -> list[str]:
     return [route for route in allowed if route != routes.NODE_PORT or routes.SERVICE not in allowed]
 
 
-def is_real(target: Target) -> bool:
-    """Return whether a request shows more than that its service is reachable."""
-    return target.functional or (target.protocol == "http" and target.probe == target.request)
-
-
 def _page(context: ExperimentContext, app: Application, path: str = "/") -> Target | None:
     """Return a GET request to the application's Service, or None if no port of it is said to speak HTTP."""
-    if not app.service:
-        return None
-    service = context.rest.get(resource_path("services", app.namespace, app.service), Service)
-    template = application.workload(context.rest, app).spec.template
-    ports = (port for port in service.spec.ports or () if _speaks_http(port, template))
-    by_route = routes.addresses(service, port, app.namespace, template) if (port := next(ports, None)) else {}
-    if not (route := next((each for each in by_route if each in context.internal_routes), "")):
-        return None
-    name = f"{app.namespace}/{app.service}"
-    target = replace(routes.DEFAULT_TARGET, name=name, kind="app", application=str(app), service=name)
-    target = replace(target, url=f"http://{by_route[route]}{path}", timeout_s=DEFAULT_TIMEOUT_S)
-    return health.classify_target(target, template, by_user=False)
-
-
-def _speaks_http(port: ServicePort, template: PodTemplate) -> bool:
-    check = health.health_check_at_port(port.target, template)
-    is_declared = "http" in (port.app_protocol, *port.name.split("-")) or port.port == 80
-    return port.protocol == "TCP" and (check.scheme == "http" if check else is_declared)
+    pages = routes.pages(context.rest, app, context.internal_routes, path) if app.service else []
+    return replace(pages[0], name=pages[0].service, timeout_s=DEFAULT_TIMEOUT_S) if pages else None
 
 
 def _leads_to(target: Target, app: Application) -> bool:
@@ -153,10 +134,14 @@ def is_by_name(target: Target) -> bool:
     return (urlsplit(target.url).hostname or "").endswith(".svc")
 
 
-def _working(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: float) -> list[Target]:
-    """Return those that succeed once they have warmed up. From then on, a redirect in place of a page is a failure."""
+def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: float) -> Choice:
+    """Choose those that succeed within `warm_up_s` seconds. From then on, a redirect in place of a page is a failure.
+
+    Raises:
+        ClusterError: A request to the API failed, or no probe pod starts.
+    """
     if not guesses:
-        return []
+        return Choice()
     with sending(context, guesses) as sender:
         until = time.monotonic() + TRIAL_S
         wait_until(lambda: all(each.history.is_complete(until) for each in sender.series()), TRIAL_S + HANG_S + 1)
@@ -170,13 +155,26 @@ def _working(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: f
             if not waiting:
                 break
             progress.report(f"waiting for {join_truncated(sorted(waiting))} to respond")
-    working = []
+    working, rejected = [], []
     for guess in guesses:
         if (calls := trials[guess.name]) and all(call.ok for call in calls):
             statuses = [call.status // 100 * 100 for call in calls]
             timeout_s = min(HANG_S, max(guess.timeout_s, 4 * max(call.duration_s for call in calls)))
             working.append(replace(guess, good_status=(min(statuses), max(statuses) + 99), timeout_s=timeout_s))
-    return working
+        else:
+            rejected.append(Sent(guess, [call for call in calls if not call.ok]))
+    return Choice(working, rejected)
+
+
+def first_responses(sender: Sender, warm_up_s: float) -> list[Sent]:
+    """Return the calls to the services once each request has succeeded or was rejected, or after so many seconds."""
+    for _ in attempts(warm_up_s, POLL_S):
+        sent = [series for series in sender.series() if series.target.service]
+        failing = [series for series in sent if not any(call.ok for call in series.history.calls)]
+        has_tried = time.monotonic() > sender.started + TRIAL_S
+        if not failing or (has_tried and not any(all(map(_may_be_warming_up, _latest(s.history))) for s in failing)):
+            break
+    return [Sent(series.target, series.history.calls) for series in sent]
 
 
 def _latest(history: CallHistory) -> list[Sample]:
@@ -202,7 +200,7 @@ def as_real_clients(targets: Sequence[Target]) -> list[Target]:
 
 
 def _manners(target: Target) -> Iterator[Target]:
-    if target.protocol != "http" or not is_real(target):
+    if target.protocol != "http" or not target.is_real:
         yield target
         return
     halved = replace(target, interval_s=2 * target.interval_s)

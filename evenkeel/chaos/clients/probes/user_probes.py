@@ -158,6 +158,8 @@ def _request(probe: Probe, name: str, backend: str, service: str) -> Target:
         headers["Authorization"] = f"Bearer {probe.bearer_token.read()}"
     if probe.username:
         headers["Authorization"] = http.basic_auth(probe.username, _text(probe.password or ""))
+    example = {"port": probe.port, "method": probe.method, "path": probe.path.partition("?")[0] or "/"}
+    is_plain = probe.protocol == "http" and not (probe.url or probe.service_proxy)
     return Target(
         name=name,
         kind="app",
@@ -173,6 +175,7 @@ def _request(probe: Probe, name: str, backend: str, service: str) -> Target:
         interval_s=1 / probe.rate,
         timeout_s=probe.timeout_s,
         from_profile=True,
+        example={key: value for key, value in example.items() if value and is_plain},
     )
 
 

@@ -15,7 +15,7 @@ from evenkeel.chaos.experiment.conclusion import dependencies, in_cluster, obser
 from evenkeel.chaos.experiment.conclusion.corroborate import corroborate
 from evenkeel.chaos.experiment.conclusion.probe_results import recording_problems, targets
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
-from evenkeel.chaos.experiment.measuring import own_traffic
+from evenkeel.chaos.experiment.measuring import own_traffic, services
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.preparation import needs_cluster
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
@@ -42,6 +42,7 @@ def collect(run: ExperimentRun, measurement: Measurement) -> Conclusion:
         if contention := starvation.contention(measurement.cpu_usage):
             starvation.account_for(result, contention)
         dependencies.add_outcomes(run, measurement, result)
+    result.services = services.results(run, measurement, result)
     unmeasured = _unmeasured(run, result) if run.settings.must_survive else ()
     return Conclusion(result, replace(_record(run, result), unmeasured=unmeasured))
 
@@ -96,7 +97,7 @@ def _record(run: ExperimentRun, measured: Result) -> ExperimentRecord:
         healthy=run.times.healthy < NEVER,
         interrupted=run.interrupted,
         lost_access=injected and bool(access.describe_lapse(run.context.rest, run.times.injected)),
-        hit_unprobed=bool(measured.unprobed) and _hit_application(run),
+        hit_unprobed=bool(measured.unprobed) and services.hits_application(run, run.victim),
         starvation=measured.starvation,
         stop=_stop(run),
         targets=tuple(measured.targets),
@@ -182,7 +183,3 @@ def _recovery_phases(run: ExperimentRun, result: Result) -> list[Phase]:
                 )
             )
     return phases
-
-
-def _hit_application(run: ExperimentRun) -> bool:
-    return bool(run.victim.replicas) or run.victim.namespace == run.context.app_namespace

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from http import HTTPStatus
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -22,6 +23,7 @@ from evenkeel.chaos.clients.prober.outage import (
     possible_outages,
 )
 from evenkeel.chaos.clients.prober.sample import Recording, Sample, conclusive
+from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
@@ -107,6 +109,7 @@ def _target(
     )
     return replace(
         evaluated,
+        functional=Sent(target, samples).is_served,
         latency=Latency(
             before=latency_quantiles(s for s in samples if s.scheduled < run.times.injected),
             during=latency_quantiles(
@@ -158,7 +161,8 @@ def evaluate_outage(
         application=target.application,
         service=target.service,
         probe=target.probe or target.request,
-        functional=target.functional,
+        functional=target.functional and target.good_status[1] < HTTPStatus.MULTIPLE_CHOICES,  # without the samples
+        by_default=not target.functional,
         budget_s=limit_s,
         verdict=verdict,
         reason=reason,

@@ -94,7 +94,7 @@ def reestablish_if_broken(run: ExperimentRun, measurement: Measurement) -> None:
 
 
 def _of(run: ExperimentRun, measurement: Measurement) -> Baseline:
-    probes = (*measurement.profile_probes.inside, *measurement.profile_probes.outside)
+    probes = (*measurement.profile_probes.inside, *measurement.profile_probes.outside, *measurement.pages.targets)
     # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
     max_age_s = max([MAX_SAMPLE_AGE_S, *(probe.timeout_s for probe in probes)])
     return Baseline(run.clock, measurement.active_prober, lambda: measurement.clients, max_age_s)

@@ -8,7 +8,15 @@ from evenkeel.base import progress
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
 from evenkeel.chaos.clients.prober.sample import Recording, write_recording
-from evenkeel.chaos.clients.probes import client, long_timeouts, placements, routes, startup
+from evenkeel.chaos.clients.probes import (
+    client,
+    long_timeouts,
+    placements,
+    routes,
+    service_requests,
+    startup,
+    user_probes,
+)
 from evenkeel.chaos.clients.probes.client import MAX_LAG_S, Client
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -21,6 +29,7 @@ from evenkeel.kube.rest import RestError
 logger = logging.getLogger("evenkeel.experiments")
 
 PROBE_POD_COUNT = 2  # on different nodes, in case the fault unexpectedly takes one down
+WARM_UP_S = 20.0  # for which `GET /` may fail before a health check takes its place; each fault waits again
 NO_NODE_MESSAGE = (
     "the policy's probes can't be sent from inside the cluster: "
     "no node that this fault leaves running can run a probe pod; give them a `url`"
@@ -38,7 +47,7 @@ def check(run: ExperimentRun, measurement: Measurement) -> None:
         raise ProbeError(f"--app-expect may have at most {inside.MAX_EXPECTED_BYTES} bytes in the cluster; shorten it")
     if not measurement.profile_probes.inside:
         return
-    if len(_targets(run, measurement)) > inside.MAX_TARGETS:
+    if len(planned_targets(run, measurement)) > inside.MAX_TARGETS:
         raise ProbeError(
             f"the in-cluster prober supports at most {inside.MAX_TARGETS} probes; shorten the policy's `probes`"
         )
@@ -66,11 +75,24 @@ def build_prober(run: ExperimentRun) -> None:
         inside.binary(placement.architecture, progress.report)
 
 
-def _targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
+def possible_pages(run: ExperimentRun, measurement: Measurement) -> list[Target]:
+    """Return `GET /` to the applications for which the user has defined no request. Raises `RestError`."""
+    context, probes = run.context, measurement.profile_probes
+    defined = (*probes.inside, *probes.outside, *user_probes.from_options(context, run.settings))
+    covered = {target.application for target in defined} | ({context.app} if _expected_text(run) else set())
+    others = [app for app in context.applications if str(app) not in covered]
+    pages = {
+        page.name: page for app in reversed(others) for page in routes.pages(context.rest, app, context.internal_routes)
+    }
+    return list(pages.values())
+
+
+def planned_targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
     """Return the policy's probes, and the default ones of each application that has none from inside."""
     context = run.context
     targets = {target.name: target for target in measurement.profile_probes.inside}
     covered = {target.application for target in targets.values()}
+    targets |= {page.name: page for page in measurement.pages.targets}
     defaults = routes.default_targets(context.rest, context.applications, context.internal_routes, _expected_text(run))
     for target in placements.usable(context, defaults):
         if target.application not in covered:
@@ -91,7 +113,9 @@ def start(run: ExperimentRun, measurement: Measurement, lasts_s: float) -> None:
     rest = context.rest
     if not context.internal_routes:
         return
-    targets = _targets(run, measurement)
+    if placements.candidates(context, *_nodes(run)):
+        measurement.pages = service_requests.try_pages(context, possible_pages(run, measurement), WARM_UP_S)
+    targets = planned_targets(run, measurement)
     if set(context.internal_routes) != {routes.DNS}:
         reached = {target.application for target in targets}
         measurement.unprobed_reasons += [

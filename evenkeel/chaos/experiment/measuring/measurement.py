@@ -9,6 +9,7 @@ from evenkeel.chaos.checks.outage_limit import ClientLimits, ServiceClasses
 from evenkeel.chaos.clients.data.writer import Writer
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.clients.probes.service_requests import Choice
 from evenkeel.chaos.clients.probes.user_probes import ProfileProbes
 from evenkeel.chaos.clients.traffic.objectives import Objectives, Outcome
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
@@ -23,6 +24,8 @@ class Measurement(msgspec.Struct):
     """What the measuring steps share. Times are seconds on the monotonic clock, or `NEVER`."""
 
     profile_probes: ProfileProbes = msgspec.field(default_factory=ProfileProbes)  # the policy's probes
+    pages: Choice = msgspec.field(default_factory=Choice)  # `GET /` to the applications that have none
+    is_refused: bool = False  # because nothing would measure the application
     service_classes: ServiceClasses = {}  # read in preflight, because the fault may take the API down
     prober: Prober | None = None
     clients: list[Client] = []  # the probe pods inside the cluster

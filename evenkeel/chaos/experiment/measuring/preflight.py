@@ -8,7 +8,7 @@ from evenkeel.chaos.checks.outage_limit import read_classes
 from evenkeel.chaos.clients.probes import client, user_probes
 from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import clients
+from evenkeel.chaos.experiment.measuring import clients, services
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.preparation import NotStartedError, request_failed, role_advice
 from evenkeel.chaos.safety import preflight, run_namespace
@@ -51,8 +51,11 @@ def _define_probes(run: ExperimentRun, measurement: Measurement) -> list[preflig
     """Resolve the user's probes, and return the permissions that they lack. Raises `ProbeError`, `RestError`."""
     context = run.context
     measurement.profile_probes = user_probes.from_profile(context, run.profile)
-    user_probes.from_options(context, run.settings)
+    planned = [*user_probes.from_options(context, run.settings), *measurement.profile_probes.outside]
     clients.check(run, measurement)
+    if context.internal_routes:
+        planned += [*clients.planned_targets(run, measurement), *clients.possible_pages(run, measurement)]
+    services.require_requests(run, measurement, planned)
     needed = [
         replace(permission, namespace=run_namespace.namespace(context.cluster))
         for permission in client.SECRET_PERMISSIONS

@@ -17,7 +17,7 @@ from evenkeel.chaos.clients.prober.prober import Prober, ProberError
 from evenkeel.chaos.clients.probes import long_timeouts, user_probes
 from evenkeel.chaos.clients.probes.api_server import api_target
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import baseline, clients
+from evenkeel.chaos.experiment.measuring import baseline, clients, services
 from evenkeel.chaos.experiment.measuring.baseline import NotMeasuredError
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.etcd import etcd
@@ -27,7 +27,8 @@ from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL, remove_writes
 from evenkeel.kube.artifacts.tools import ArtifactError
-from evenkeel.kube.rest import RestError, resource_path
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.rest import resource_path
 
 MAX_DURATION_S = 1800.0  # an experiment that takes longer is not measured to its end, and can't pass
 DEFAULT_WRITE_RATE = 30.0  # writes a second to the system that a fault names, if --data is not given
@@ -41,6 +42,7 @@ def start(run: ExperimentRun, measurement: Measurement) -> None:
 
     Raises:
         NotMeasuredError: A measurement could not start, or there is no baseline.
+        NotStartedError: Nothing would measure the application.
     """
     context = run.context
     fault = run.fault
@@ -66,9 +68,10 @@ def start(run: ExperimentRun, measurement: Measurement) -> None:
             rate = run.settings.data_rate if run.settings.data_url else DEFAULT_WRITE_RATE
             measurement.writer = Writer(data, run.settings.samples_directory(), rate)
             measurement.writer.start()
-    except (ProberError, RestError, ArtifactError, DataError, OSError) as error:
+    except (ProberError, ClusterError, ArtifactError, DataError, OSError) as error:
         raise NotMeasuredError(f"could not start measuring availability before the fault: {error}") from error
     baseline.establish(run, measurement)
+    services.require_responses(run, measurement)
 
 
 def cooldown(run: ExperimentRun) -> None:

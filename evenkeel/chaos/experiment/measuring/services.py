@@ -1,0 +1,101 @@
+"""Refuses a fault that no client of its block would measure, and says which applications the block has tested."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.services import Evidence, ServiceResult
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.sample import SamplesError, conclusive
+from evenkeel.chaos.clients.probes import served
+from evenkeel.chaos.clients.probes.served import Sent
+from evenkeel.chaos.clients.traffic import locustfile, outages
+from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.steps.preparation import NotStartedError
+from evenkeel.chaos.faults.observers import probe_targets
+from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.result import Result
+from evenkeel.kube.clusters.cluster import ClusterError
+
+
+def hits_application(run: ExperimentRun, victim: Victim) -> bool:
+    """Return whether a fault on `victim` disrupts the application under test."""
+    return bool(victim.replicas) or victim.namespace == run.context.app_namespace
+
+
+def require_requests(run: ExperimentRun, measurement: Measurement, planned: Sequence[Target]) -> None:
+    """Raise `NotStartedError` if the fault would hit an application to which none of the `planned` requests goes."""
+    if all(target.application != run.context.app for target in planned):
+        _refuse(run, measurement, [])
+
+
+def require_responses(run: ExperimentRun, measurement: Measurement) -> None:
+    """Raise `NotStartedError` if the fault would hit an application whose responses so far can't show its effect."""
+    for app in run.context.applications[:1]:
+        sent = _to(app, _sent(measurement))
+        if not served.can_measure(sent, accepted=_judge(run, app, sent).accepted):
+            _refuse(run, measurement, sent)
+
+
+def _refuse(run: ExperimentRun, measurement: Measurement, sent: Sequence[Sent]) -> None:
+    context = run.context
+    has_other_client = (
+        run.settings.data_url or run.profile.objectives or locustfile.configured(run.settings, run.profile)
+    )
+    if has_other_client or not context.applications:
+        return
+    try:
+        victim = run.fault.select(context, run.experiment.target)
+        own_probes = probe_targets(run.fault.observers, context)
+    except ClusterError:
+        return  # the injection reports the error
+    if hits_application(run, victim) and all(target.application != context.app for target in own_probes):
+        measurement.is_refused = True
+        raise NotStartedError(
+            f"refused: nothing would measure {context.app} ({_judge(run, context.applications[0], sent).detail}); "
+            "define a request to its Service under `probes` in the policy, or pass --app-url"
+        )
+
+
+def results(run: ExperimentRun, measurement: Measurement, result: Result) -> list[ServiceResult]:
+    """Return what the finished block has shown about each application. Without a proven fault, none is tested."""
+    sent = _sent(measurement)
+    services = [_judge(run, app, _to(app, sent)) for app in run.context.applications]
+    if run.times.proven == NEVER:
+        tried = [service for service in services if service.evidence is not Evidence.TESTED]
+        return tried if measurement.is_refused or measurement.clients else []
+    own = [target.name for target in result.targets if target.kind == outages.KIND and target.requests]
+    speaks_http = any(target.protocol != "tcp" for target, _ in sent if target.application == run.context.app)
+    own += ["the writes of --data"] if run.settings.data_url and not speaks_http else []
+    # These clients count for the application that the user has named, but not for one that a plan has chosen.
+    if own and services and (len(services) == 1 or not run.context.on):
+        services[0] = replace(services[0], evidence=Evidence.TESTED, detail=", ".join(own), suggested_policy={})
+    return services
+
+
+def _judge(run: ExperimentRun, app: Application, sent: Sequence[Sent]) -> ServiceResult:
+    name = next((target.service for target, _ in sent if target.service), f"{app.namespace}/{app.service or app.name}")
+    accepted = run.profile.accepts_untested(name, f"{app.namespace}/{app.name}")
+    return replace(served.judge(name, sent, run.context.internal_routes), accepted=accepted)
+
+
+def _to(app: Application, sent: Sequence[Sent]) -> list[Sent]:
+    own = [request for request in sent if request.target.application == str(app)]
+    return [request for request in own if not app.is_custom or request.target.service.endswith(app.service)]
+
+
+def _sent(measurement: Measurement) -> list[Sent]:
+    recordings = [client.recording() for client in measurement.clients]
+    with suppress(OSError, SamplesError):  # the verdict reports these
+        recordings += [measurement.prober.recording()] if measurement.prober else []
+    return measurement.pages.rejected + [
+        Sent(target, conclusive(recording.samples[target.name]))
+        for recording in recordings
+        for target in recording.targets
+    ]
