@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, CpuUsage
 
+SHARED_MACHINE_CHECK = "shared-machine"
 MIN_OTHER_CPU_FRACTION = 0.05  # above the overhead. Beside a busy lab, two busy processes get as little as 12 % in all
 MIN_CPU_WAIT_FRACTION = 0.3
 MIN_CPU_READING_INTERVAL_S = 2.0  # the kernel's counters are too coarse for less
@@ -80,7 +81,9 @@ def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:
 def account_for(result: Result, measured: Contention) -> None:
     """Record `measured` in `result`, and turn the missed time limits that it explains into `unknown`."""
     verdict = UNKNOWN if measured.starved else PASS
-    result.checks.append(Check(name="shared-machine", verdict=verdict, message=str(measured), affects_verdict=False))
+    result.checks.append(
+        Check(name=SHARED_MACHINE_CHECK, verdict=verdict, message=str(measured), affects_verdict=False)
+    )
     if measured.starved:
         result.starvation = f"the machine was starved: {measured}"
         result.targets = [_target(target, measured) for target in result.targets]

@@ -10,7 +10,9 @@ from evenkeel.base import progress
 from evenkeel.base.profile import ProfileError
 from evenkeel.chaos.checks.audits import Audits
 from evenkeel.chaos.checks.record import ExperimentRecord
+from evenkeel.chaos.checks.starvation import SHARED_MACHINE_CHECK
 from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.clients.prober.sample import ERRORS, Outcome
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.steps import preparation
@@ -22,6 +24,8 @@ from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.snapshot.snapshot import Unreadable
 
 logger = logging.getLogger("evenkeel.experiments")
+
+_STALLS = (ERRORS[Outcome.SKIPPED], ERRORS[Outcome.UNSEEN])
 
 
 def run(
@@ -39,13 +43,22 @@ def run(
     if audits is not None:
         audits.before()
     conclusion, repeatable, hit = _attempt(experiment, settings, fault)
-    starved = bool(conclusion.record.starvation) and conclusion.result().verdict == UNKNOWN
+    starvation = conclusion.record.starvation or _stall(conclusion.record)
+    starved = bool(starvation) and conclusion.result().verdict == UNKNOWN
     if repeated := may_repeat and repeatable and starved:
-        progress.report(f"{conclusion.record.starvation}; trying once more")
+        progress.report(f"{starvation}; trying once more")
         conclusion = _choose_attempt(conclusion, _attempt(experiment, settings, fault)[0])
     if audits is not None and conclusion.record.injected:
         conclusion = conclusion.with_audit(audits.after(hit))
     return replace(conclusion.result(), repeated=repeated)
+
+
+def _stall(record: ExperimentRecord) -> str:
+    """Describe a pause of a prober that has cost a verdict. On a small machine, the cluster itself can cause one."""
+    unknown = (target for target in record.targets if target.verdict == UNKNOWN and target.budget_s is not None)
+    has_stalled = any(gap.why in _STALLS for target in unknown for gap in target.probe_gaps)
+    shares_machine = any(check.name == SHARED_MACHINE_CHECK for check in record.checks)
+    return "the prober got no CPU for a moment" if has_stalled and shares_machine else ""
 
 
 def _choose_attempt(first: Conclusion, second: Conclusion) -> Conclusion:

@@ -84,7 +84,13 @@ def _options(
             options[subject.kind][subject] = permitted
         else:
             untested.append(Untested(subject, *refused[Aim(subject.kind, targets[0])]))
-    return options, untested
+    accepted = application.clients.accepted if application.clients else ()
+    return options, [
+        Untested(omitted.subject, Omission.UNSUPPORTED, omitted.reason)
+        if omitted.omission is Omission.REFUSED and omitted.subject.service in accepted
+        else omitted
+        for omitted in untested
+    ]
 
 
 def _awaits_repair(application: Application, name: str) -> bool:

@@ -180,6 +180,7 @@ def test_a_fault_that_overloaded_the_cluster_once_is_made_up_for() -> None:
 def test_each_overload_halves_what_may_start_at_once() -> None:
     plan_run = PlanRun.__new__(PlanRun)
     plan_run._replanner = Mock(unavailable={})
+    plan_run._traffic = Mock()
     plan_run.estimates = Mock(application=dataclasses.replace(PAIR, max_starts=4))
     plan_run._start_s, plan_run._stop_s = {}, {}
     starts = []
@@ -313,11 +314,10 @@ def test_a_gap_in_a_drain_is_no_pass() -> None:
     assert run.run(shows(requests(WEB), requests(WEB, reuse=True, stalls=[(3, 9)]))).exit_code == 5
 
 
-def test_a_service_that_only_health_checks_have_reached_is_pointed_out() -> None:
+def test_a_service_that_only_health_checks_have_reached_is_not_tested() -> None:
     shop = application(*(service(name, cell(Scenario.POD)) for name in (WEB, API, DB)), calls=f"{WEB}>{DB}")
     run = Rehearsal(shop, Scenario.POD).run(shows(requests(WEB), health_checks(API), health_checks(DB)))
-    assert {name for each, name in run.findings.caveats if each is Caveat.ONLY_REACHED} == {API}
-    assert len(own_notes(run)) == 1
+    assert run.findings.tested_by.keys() == {WEB}
 
 
 def test_work_that_a_drain_lost_is_no_pass() -> None:
