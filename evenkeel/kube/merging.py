@@ -98,3 +98,40 @@ def overlaps(first: Any, second: Any) -> bool:
         ]
         return overlaps(*by_name)
     return True
+
+
+def undone(old: Any, new: Any, now: Any, sets: Collection[FieldPath] = (), path: FieldPath = ()) -> Any:
+    """Return `now` without the change from `old` to `new`. Whatever has been changed since then is kept.
+
+    None is a missing field. Lists are compared by the names of their items. Those without names are one value, unless
+    the change has only appended objects to them, or their path is in `sets`.
+    """
+    if now == new:
+        return old
+    only_removed = isinstance(new, dict) and all(value is None for value in new.values())
+    if old == new or (now is None and path not in sets and not only_removed):
+        return now
+    if all(isinstance(value, dict | None) for value in (old, new, now)):
+        old, new, now = old or {}, new or {}, now or {}
+        values = {key: undone(old.get(key), new.get(key), now.get(key), sets, (*path, key)) for key in now | old}
+        return {key: value for key, value in values.items() if value is not None} or None
+    if all(isinstance(value, list | None) for value in (old, new, now)):
+        old, new, now = old or [], new or [], now or []
+        if all(map(_has_unique_names, (old, new, now))):
+            old, new, now = ({item["name"]: item for item in items} for items in (old, new, now))
+            order = old | now if list(now) == list(new) else now | old
+            items = [undone(old.get(name), new.get(name), now.get(name)) for name in order]
+            # An item that one side has added or removed, and the other has changed, can't be split.
+            items = [
+                item if not item or "name" in item else now.get(name) for name, item in zip(order, items, strict=True)
+            ]
+            return list(filter(None, items)) or None
+        is_appended = new[: len(old)] == old and all(isinstance(item, dict) for item in new)
+        if path in sets or is_appended:
+            kept = [item for item in now if item in old or item not in new]
+            return kept + [item for item in old if item not in new and item not in now] or None
+    return now
+
+
+def _has_unique_names(items: Sequence[Any]) -> bool:
+    return _all_have("name", items) and len({item["name"] for item in items}) == len(items)

@@ -18,6 +18,7 @@ from evenkeel.base.inputs.limits import LimitError
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.client import Client, Response, connect
+from evenkeel.kube.field_managers import EVENKEEL
 from evenkeel.kube.objects.base import ObjectList
 
 T = TypeVar("T")
@@ -77,6 +78,7 @@ class Rest:
         """
         url = path + (f"?{urlencode(query)}" if query else "")
         headers = {"Accept": "application/json"} | ({} if body is None else {"Content-Type": content_type})
+        headers["User-Agent"] = EVENKEEL  # the API server records it as the field manager
         data = None if body is None else msgspec.json.encode(body)
         deadline = time.monotonic() + timeout_s
         while True:

@@ -45,7 +45,7 @@ LAYERS = {
     ENVIRONMENT_LAYER: "Environment on kind",
     TESTS_LAYER: "pytest",
 }
-REPEATED = "repeated once, because the machine was starved"
+REPEATED = "repeated once, because the first attempt was disturbed"
 SEVERITIES = ("critical", "high", "medium", "low", "info")
 
 

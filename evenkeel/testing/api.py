@@ -157,7 +157,12 @@ class Chaos:
         as the workload's update strategy says. Leaving the block waits for up to 120 seconds until that rollout has
         finished, and the test fails if it has not, or has reached no pod. No pod is restarted to read a patched
         ConfigMap or Secret: nest a `rolling-update` for that. The rollback removes the patched template from the
-        history of a Deployment, StatefulSet or DaemonSet.
+        history of a Deployment, StatefulSet or DaemonSet, and keeps what others have changed meanwhile.
+
+        The rollback also replaces the pods that have started with a patched template, ConfigMap, Secret,
+        ServiceAccount, LimitRange or Namespace: gracefully, one at a time, and within their disruption budgets. If that
+        is not safe, as for the pod of a Job, the test fails and names them. In older pods, the kubelet restores a
+        mounted file at its next sync.
 
         The object must be cluster-scoped, a workload, or in the namespace of `app` or one of `disruption.namespaces`.
         The blast radius is computed for a workload's replicas and template, a Service's selector, a budget's limits, a
@@ -180,7 +185,9 @@ class Chaos:
         named = changes.find_object(name, self._settings, app, self._run_names_app())
         settings = self._settings_with(app=app or (named.workload and (named.workload,)))
         settings = changes.with_applications(settings, named, names_app=app is not None or self._run_names_app())
-        fault = Patch(named, patch, settings.open_cluster().confined_to, stuck=stuck)
+        fault = Patch(
+            named, patch, settings.open_cluster().confined_to, stuck=stuck, accept_outage=settings.accept_outage
+        )
         return self._block(runner.experiment_of(fault), fault, settings)
 
     def observe(self, *, app: str | None = None) -> AbstractContextManager[FaultBlock]:

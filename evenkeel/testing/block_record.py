@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.model import Experiment, Verdict
 from evenkeel.base.result.services import ServiceResult, best_by_name
 from evenkeel.base.result.verdict import merge
-from evenkeel.chaos.checks.verdict import Decision
+from evenkeel.chaos.checks.verdict import Decision, excused
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.report.failed_tests import name_of
@@ -68,6 +68,8 @@ def _services(block: Experiment, clients: Sequence[Client]) -> list[ServiceResul
 def _decide(block: Experiment, test: Decision) -> Decision:
     if block.verdict != Verdict.PASS:
         return Decision(block.verdict, block.reason)
+    if test.verdict == Verdict.FAIL and block.interference:
+        return excused(block.interference, test.reason)
     if test.verdict != Verdict.PASS:
         return test
     if not (calls := sum(target.requests for target in block.targets)):

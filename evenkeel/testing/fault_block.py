@@ -137,6 +137,7 @@ def entered(
     An exception of that code comes first, and gets the block's own problems as a note. `recording` encloses the block.
     """
     __tracebackhide__ = True
+    block.run.has_test_code = True
     try:
         with recording, block.opened():
             block.prepare()

@@ -63,8 +63,8 @@ class Outcome:
         limited = [target for target in result.targets if target.kind == "app" and target.budget_s is not None]
         with expecting(self._collector) as expect:
             for app in limited if result.verdict != Verdict.UNKNOWN else ():
-                if app.failed and result.starvation:
-                    expect.uncertain(outage_subject(result, app), f"{result.starvation}; {explain(app)}")
+                if app.failed and (disturbance := result.starvation or result.interference):
+                    expect.uncertain(outage_subject(result, app), f"{disturbance}; {explain(app)}")
                 else:
                     expect(outage_subject(result, app), app.failed == 0, explain(app))
 

@@ -117,7 +117,8 @@ class Reporting:
         runs = [record.run for record in records]
         since = min([self._test_started, *(run.times.started for run in runs)])
         calls = [call for client in self._clients for call in recorded_calls(client) if call.end >= since]
-        if text := timeline.describe(runs, calls):
+        changes = dict.fromkeys(f"Not done by Evenkeel: {change.text}" for run in runs for change in run.interference)
+        if text := "\n".join(filter(None, [timeline.describe(runs, calls), *changes])):
             if add_section := getattr(report.longrepr, "addsection", None):
                 add_section(timeline.TITLE, text)
             else:

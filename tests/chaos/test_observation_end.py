@@ -24,6 +24,7 @@ def observe(
     clock = SimpleNamespace(time=0.0)
     checked = SimpleNamespace(check=lambda: None)
     run = SimpleNamespace(
+        is_invalidated=False,
         experiment=experiment,
         clock=SimpleNamespace(now=lambda: clock.time),
         times=FaultTimes(injection_finished=0.0),

@@ -24,17 +24,19 @@ from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.steps import stop_conditions
-from evenkeel.chaos.faults.changes import edit, revision_history, rollout
+from evenkeel.chaos.experiment.steps import stop_conditions, sustaining
+from evenkeel.chaos.faults.changes import edit, revision_history, rollout, stale_pods
 from evenkeel.chaos.faults.changes.observed import ObservedChange
 from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.fault import Timing
+from evenkeel.chaos.faults.files import custom
+from evenkeel.chaos.faults.nodes import eviction
 from evenkeel.chaos.faults.pods import rollback_progress
 from evenkeel.chaos.history import follower
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.monitor import Condition
-from evenkeel.chaos.safety.rollback import RollbackError
-from evenkeel.kube import api_resources
+from evenkeel.chaos.safety.rollback import IncompleteRollbackError, RollbackError
+from evenkeel.kube import api_resources, field_managers
 from evenkeel.kube.access import ClusterError
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.testing import Chaos
@@ -93,7 +95,8 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Settings]:
         )
         rest = Rest.for_cluster(settings.open_cluster())
         for name in "ab":
-            rest.post("/api/v1/nodes", {"metadata": {"name": name}, "status": READY})
+            # An object that is created without any field gets no field managers later.
+            rest.post("/api/v1/nodes", {"metadata": {"name": name}, "spec": {"providerID": name}, "status": READY})
             rest.merge(f"/api/v1/nodes/{name}", {"spec": {"taints": None}})
         yield settings
         runner.clean_up(settings)
@@ -120,6 +123,9 @@ class Shop:
 
     def read(self, path: str) -> dict[str, Any]:
         return self.rest.get(path, dict[str, Any])
+
+    def change_as(self, manager: str, path: str, patch: Any) -> None:
+        self.rest.request("PATCH", path, {"fieldManager": manager}, patch, content_type="application/merge-patch+json")
 
     def pods(self) -> list[str]:
         path = resource_path("pods", self.namespace)
@@ -328,13 +334,15 @@ def test_a_patched_revision_is_deleted_only_after_its_pods(
 
 
 @pytest.mark.parametrize("strategy", [{"type": "OnDelete"}, {"rollingUpdate": {"partition": 1}}])
-def test_the_rollback_does_not_wait_for_a_pod_that_nothing_replaces(
+def test_the_rollback_names_the_only_pod_if_it_keeps_a_patched_template(
     shop: Shop, monkeypatch: pytest.MonkeyPatch, strategy: Any
 ) -> None:
     monkeypatch.setattr(rollback_progress, "POD_TIMEOUT_S", 0.2)
     path, pod = with_a_patched_pod(shop, "StatefulSet", updateStrategy=strategy)
-    revision_history.remove(shop.rest, path, (), lambda _: True)
-    assert (revision_history.revisions(shop.rest, shop.read(path)), pod in shop.pods()) == ({}, True)
+    shop.rest.merge(pod, {"metadata": {"labels": {"app": "db"}}})
+    with pytest.raises(IncompleteRollbackError, match=r"db-0.*--accept-outage"):
+        revision_history.remove(shop.rest, path, (), lambda _: True)
+    assert pod in shop.pods()
 
 
 def test_another_process_can_undo_the_patch_from_the_journal(shop: Shop, chaos: Chaos, cluster: Settings) -> None:
@@ -601,3 +609,82 @@ def test_no_consent_permits_a_patch_that_deletes_volumes(
     ):
         pass
     assert shop.read(path)["metadata"]["generation"] == 1
+
+
+def test_a_value_that_others_overwrite_is_kept_and_named(
+    shop: Shop, accepting: Chaos, result: Callable[[], Any]
+) -> None:
+    path = shop.create("configmaps", data={"mode": "old", "size": "1"})
+    with pytest.raises(Failed), accepting.patched("cm/web", {"data": {"mode": "test", "size": "2"}}, app=shop.app):
+        shop.change_as("helm", path, {"data": {"mode": "released"}})
+    assert shop.read(path)["data"] == {"mode": "released", "size": "1"}
+    assert result()["verdict"] == "unknown"
+    assert {"helm", "data.mode", shop.app} <= set(result()["interference"].split())
+
+
+def test_an_inner_patch_of_the_same_field_does_not_end_the_outer_one(
+    shop: Shop, accepting: Chaos, result: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sustaining, "RENEW_INTERVAL_S", 0.1)
+    path = shop.create("configmaps", data={"mode": "old"})
+    with accepting.patched("cm/web", {"data": {"mode": "outer"}}, app=shop.app):
+        with accepting.patched("cm/web", {"data": {"mode": None}}, app=shop.app):
+            time.sleep(2 * sustaining.ABSENCE_S)
+        assert shop.read(path)["data"] == {"mode": "outer"}
+    assert (shop.read(path)["data"], result().get("interference", "")) == ({"mode": "old"}, "")
+
+
+def test_a_test_may_change_its_target_itself(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:
+    with shop.controlled(), chaos.patched(f"deploy/{shop.app}", {"spec": {"replicas": 3}}):
+        shop.change_as("kubectl-rollout", shop.deployment, {"spec": NEW_TEMPLATE})
+    assert (result()["verdict"], "kubectl-rollout" in result()["interference"]) == ("pass", True)
+
+
+@pytest.mark.parametrize("manager", [field_managers.EVENKEEL, "kubectl"])
+def test_only_evenkeels_own_cordon_is_lifted(shop: Shop, cluster: Settings, manager: str) -> None:
+    shop.change_as(manager, NODE, {"spec": {"unschedulable": True}})
+    for node in ("a", "deleted"):
+        eviction.uncordon(cluster.open_cluster(), node)
+    is_cordoned = "unschedulable" in shop.read(NODE)["spec"]
+    shop.rest.merge(NODE, {"spec": {"unschedulable": None}})
+    assert is_cordoned == (manager == "kubectl")
+
+
+@pytest.mark.parametrize(("by_others", "replicas"), [((), 2), ((5,), 5), ((0,), 0), ((5, 1), 1)])
+def test_a_workload_is_scaled_back_unless_others_have_scaled_it(
+    shop: Shop, cluster: Settings, by_others: tuple[int, ...], replicas: int
+) -> None:
+    shop.change_as(field_managers.PYTHON_CLIENT, shop.deployment, {"spec": {"replicas": 1}})
+    for count in by_others:
+        shop.change_as("kubectl", f"{shop.deployment}/scale", {"spec": {"replicas": count}})
+    scaled = custom.ScaledWorkload("deployments", shop.namespace, "web", replicas=2, scaled_to=1)
+    custom.restore(cluster.open_cluster(), [to_builtins(scaled)], ())
+    assert shop.read(shop.deployment)["spec"]["replicas"] == replicas
+
+
+@pytest.mark.parametrize(
+    ("container", "volume", "consumed"),
+    [
+        ({"envFrom": [{"secretRef": {"name": "web"}}]}, {}, True),
+        ({"env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": "web", "key": "a"}}}]}, {}, True),
+        ({}, {"secret": {"secretName": "web"}}, True),
+        ({}, {"projected": {"sources": [{"secret": {"name": "web"}}]}}, True),
+        ({"envFrom": [{"secretRef": {"name": "other"}}]}, {"configMap": {"name": "web"}}, False),
+    ],
+)
+def test_each_way_to_read_a_secret_makes_a_consumer(shop: Shop, container: Any, volume: Any, consumed: bool) -> None:
+    init = {"name": "init", "image": "init", "volumeMounts": [{"name": "v", "mountPath": "/v"}], **container}
+    shop.create("pods", spec={**CONTAINERS, "initContainers": [init], "volumes": [{"name": "v", **volume}]})
+    assert bool(stale_pods.consumers(shop.rest, shop.read(shop.create("secrets")))) == consumed
+
+
+def test_a_restarted_pod_that_nothing_would_replace_is_kept_and_named(
+    shop: Shop, accepting: Chaos, result: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(edit, "STATUS_DELAY_S", 0)
+    shop.create("configmaps", data={"mode": "old"})
+    spec = {"containers": [{"name": "web", "image": "web", "envFrom": [{"configMapRef": {"name": "web"}}]}]}
+    pod, _ = (shop.create("pods", name, spec=spec) for name in ("crashed", "steady"))
+    with pytest.raises(Failed, match="/crashed"), accepting.patched("cm/web", {"data": {"mode": "new"}}, app=shop.app):
+        shop.rest.merge(f"{pod}/status", {"status": {"containerStatuses": [{"name": "web", "containerID": "x://2"}]}})
+    assert (result()["verdict"], "/steady" in result()["reason"], pod in shop.pods()) == ("unknown", False, True)

@@ -21,7 +21,9 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import role, runner
 from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults.pods import revisions, rollback_progress
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION
+from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.testing import Chaos
@@ -79,7 +81,8 @@ def deploy(server: ApiServer, state: Path, quick: Path, tmp_path: Path) -> Itera
     def create(kind: str, **spec: Any) -> Settings:
         name = f"app-{secrets.token_hex(4)}"
         app = f"{kind}/default/{name}"
-        pod = {"containers": [{"name": "app", "image": "app"}], "tolerations": [{"operator": "Exists"}]}
+        container = {"name": "app", "image": "app", "envFrom": [{"configMapRef": {"name": name, "optional": True}}]}
+        pod = {"containers": [container], "tolerations": [{"operator": "Exists"}]}
         spec["template"] = {"metadata": {"labels": {"app": name}}, "spec": pod}
         spec |= {"replicas": 3, "selector": {"matchLabels": {"app": name}}}
         workload = json.dumps({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name}, "spec": spec})
@@ -180,3 +183,51 @@ def test_a_rollout_of_no_pod_or_of_all_at_once_is_refused(
 ) -> None:
     [refusal] = runner.plan("rolling-update", deploy(kind, updateStrategy=strategy)).refusals
     assert cause in refusal
+
+
+@pytest.mark.parametrize("patched", ["configmap", "statefulset"])
+def test_only_the_pod_that_started_with_a_patch_is_replaced(
+    server: ApiServer, deploy: Deploy, request: pytest.FixtureRequest, patched: str
+) -> None:
+    settings = deploy("StatefulSet", updateStrategy={"type": "OnDelete"})
+    settings = replace(settings, kubeconfig=str(server.kubeconfig), accept_outage=True)
+    name, context = settings.applications[0].name, administrator(server, settings.applications[0].argument)
+    server.kubectl("create", "configmap", name)
+    annotated = {"metadata": {"annotations": {"mode": "test"}}}
+    patch = {"data": {"mode": "test"}} if patched == "configmap" else {"spec": {"template": annotated}}
+    try:
+        with Chaos(settings, request).patched(f"{patched}/default/{name}", patch):
+            server.kubectl("delete", "pod", f"{name}-1")
+            assert any(not context.health_problems() for _ in attempts(60, 0.2))
+            within = {pod.metadata.uid for pod in context.app_pods()}
+    finally:
+        runner.clean_up(settings)
+    assert [pod.name for pod in context.app_pods() if pod.metadata.uid not in within] == [f"{name}-1"]
+
+
+def test_a_bad_revision_that_others_undo_has_no_verdict(
+    server: ApiServer, deploy: Deploy, request: pytest.FixtureRequest
+) -> None:
+    settings = deploy("Deployment")
+    rollout = Chaos(settings, request).fault("rolling-update", target="bad")
+    with pytest.raises(pytest.fail.Exception, match=TAG_ANNOTATION), rollout:
+        server.kubectl("rollout", "undo", f"deployment/{settings.applications[0].name}")
+
+
+STUCK = {"template": {"spec": {"containers": [{"name": "app", "readinessProbe": {"tcpSocket": {"port": 2}}}]}}}
+
+
+@pytest.mark.parametrize("spec", [{"paused": True}, STUCK])
+def test_a_rollback_that_others_hold_up_is_not_retried(
+    server: ApiServer, deploy: Deploy, monkeypatch: pytest.MonkeyPatch, spec: dict[str, Any]
+) -> None:
+    monkeypatch.setattr(rollback_progress, "POD_TIMEOUT_S", 0.5)
+    [app] = deploy("Deployment").applications
+    context = administrator(server, app.argument)
+    revisions.change_template(context.rest, app, lambda template: revisions.with_test_revision(template, app.name, {}))
+    server.kubectl("rollout", "status", f"deployment/{app.name}")
+    server.kubectl("patch", f"deployment/{app.name}", "--patch", json.dumps({"spec": spec}))
+    with pytest.raises(IncompleteRollbackError):
+        revisions.restore_deployment(context.cluster, app.namespace, app.name, app.name, {})
+    server.kubectl("delete", f"deployment/{app.name}")
+    server.kubectl("delete", "replicasets,pods", f"--selector=app={app.name}")

@@ -10,7 +10,11 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
+from evenkeel.base.result.model import Verdict
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.run import run as run_experiment
 from evenkeel.kube.clusters.systems import NAMESPACE as REFERENCE
 from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.kube.objects.pod import Pod
@@ -143,6 +147,27 @@ def test_controls_pass_and_fail_with_the_real_objects(
     finally:
         kubectl(lab, "scale", "--replicas=2", *server)
         kubectl(lab, "apply", manifest=EXAMPLE.read_text())
+
+
+@pytest.mark.parametrize(("fault", "is_drift"), [("F-26", False), ("F-62", True)], ids=["rollout", "scale-down"])
+def test_a_fault_that_argo_cd_heals_is_unknown_and_another_passes(
+    lab: Lab, orders: tuple[SystemAccess, str], fault: str, is_drift: bool
+) -> None:
+    """The test revision only adds an annotation, which Argo CD does not count as drift."""
+    access, url = orders
+    readiness.wait_for("the delivery", lambda: delivery_problems(access), DELIVERY_TIMEOUT_S)
+    before = access.rest.get(DEPLOYMENT, dict)["spec"]
+    settings = replace(runner.settings_for(lab, allow_disruption=True), app="orders/orders", app_url=url)
+    experiment, definition = runner.find_experiment(fault, "")
+    if is_drift:  # Argo CD backs off between repairs, and the observation ends with the first one
+        experiment = replace(experiment, observe_s=(DELIVERY_TIMEOUT_S, DELIVERY_TIMEOUT_S))
+    try:
+        result = run_experiment(experiment, settings, definition, may_repeat=False)
+    finally:
+        runner.clean_up(settings)
+    assert result.verdict is (Verdict.UNKNOWN if is_drift else Verdict.PASS), result.reason
+    assert all(word in result.interference for word in ("argocd", "spec.replicas", "orders/orders")) == is_drift
+    assert access.rest.get(DEPLOYMENT, dict)["spec"] == before
 
 
 def test_another_release_is_delivered_without_a_failed_request(orders: tuple[SystemAccess, str]) -> None:

@@ -224,6 +224,7 @@ def worst_measurement(row: Row, cell: Cell, experiments: Sequence[Experiment]) -
         _measure(row, cell.estimate, experiment, number)
         for number, experiment in enumerate(experiments, 1)
         if experiment.proof.proven and not experiment.test  # nothing says which service a test's client calls
+        if not experiment.interference or experiment.verdict is Verdict.PASS
     ]
     return max(
         filter(None, measurements),

@@ -456,7 +456,8 @@ class Experiment(Struct, kw_only=True):
         default="", name="stopped"
     )
     starvation: Annotated[str, Meta(description="how other processes starved the nodes' host, if they did")] = ""
-    repeated: Annotated[bool, Meta(description="it ran twice, because the machine was starved at first")] = False
+    interference: Annotated[str, Meta(description="what others changed during it, if that may explain a failure")] = ""
+    repeated: Annotated[bool, Meta(description="it ran twice, because of starvation or interference at first")] = False
     proof: Proof = Proof()
     started: Annotated[Timestamp | None, Meta(description="preflight began")] = None
     injected: Annotated[Timestamp | None, Meta(description="the fault was injected; null: it never was")] = None

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from enum import StrEnum
+
 import msgspec
 
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
@@ -14,6 +16,21 @@ class Stop(msgspec.Struct, frozen=True, kw_only=True):
     message: str
     met: bool  # False: it could not be evaluated
     since_injection_s: float | None  # None: it triggered before the injection
+
+
+class Influence(StrEnum):
+    """What a change by somebody else can do to an experiment. Each includes the ones above it."""
+
+    DELAYS = "delays"  # the recovery of the pods, but failed requests count as usual
+    DISTURBS = "disturbs"  # it may explain any failure, but a pass counts
+    INVALIDATES = "invalidates"  # the fault or its target is no longer the one that was to be tested
+
+
+class Interference(msgspec.Struct, frozen=True):
+    """A change by somebody else during an experiment."""
+
+    text: str  # with the object, the field and the field manager
+    influence: Influence
 
 
 class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):
@@ -31,6 +48,7 @@ class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):
     unmeasured: tuple[str, ...] = ()  # the applications that must survive, and that no client measured
     starvation: str = ""  # how other work starved the nodes' machine; `targets` and `checks` already allow for it
     needs_limit: bool = True  # False where a test's own assertions judge the outages
+    interference: tuple[Interference, ...] = ()
     stop: Stop | None = None
     targets: tuple[Target, ...] = ()
     checks: tuple[Check, ...] = ()

@@ -9,7 +9,7 @@ from evenkeel.base.result.probe_summary import with_probes
 from evenkeel.chaos.checks import verdict
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.history import node_replacement
-from evenkeel.chaos.result import Check, Result
+from evenkeel.chaos.result import NOT_APPLICABLE, UNKNOWN, Check, Result
 
 
 class Conclusion(msgspec.Struct, frozen=True):
@@ -33,10 +33,17 @@ class Conclusion(msgspec.Struct, frozen=True):
         decision = verdict.decide(record)
         stop = None if record.stop is None else verdict.stop_check(record.stop)
         replacements = [check.message for check in record.checks if check.name == node_replacement.CHECK_NAME]
-        return replace(
+        result = replace(
             self.measured,
+            interference=verdict.interference(record),
             verdict=decision.verdict,
             reason="; ".join([with_probes(decision.reason, self.measured), *replacements]),
             stop_reason="" if stop is None else stop.message,
             checks=[check for check in (*record.checks, stop, *self.notes, record.audit) if check is not None],
         )
+        if changes := verdict.describe_changes(record):
+            result.checks.append(
+                Check(name="outside-changes", verdict=NOT_APPLICABLE, message=changes, affects_verdict=False)
+            )
+        is_excused = result.interference and decision.verdict == UNKNOWN
+        return verdict.without_blame(result, decision) if is_excused else result

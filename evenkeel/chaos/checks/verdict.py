@@ -8,8 +8,12 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from evenkeel.base.result.verdict import merge
-from evenkeel.chaos.checks.record import ExperimentRecord, Stop
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.checks.record import ExperimentRecord, Influence, Stop
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
+
+INTEGRITY_CHECKS = ("acknowledged-writes", "data", "single-leader")
+"""The checks whose failure no change by somebody else excuses."""
 
 
 class Decision(NamedTuple):
@@ -23,8 +27,39 @@ def decide(record: ExperimentRecord) -> Decision:
     """Return the experiment's verdict, which depends on nothing but `record`.
 
     The first rule that applies to the measurements decides. A stopped experiment never passes, and new findings of the
-    audit fail one that would have passed.
+    audit fail one that would have passed. The application is not blamed for what somebody else's change may explain.
     """
+    decision = _undisturbed(record)
+    changes = interference(record)
+    is_invalid = any(change.influence is Influence.INVALIDATES for change in record.interference)
+    if changes and (is_invalid or decision.verdict != PASS):
+        return excused(changes, "" if decision.verdict == PASS else decision.reason)
+    return decision
+
+
+def excused(changes: str, observed: str = "") -> Decision:
+    """Return the decision for a fault during which others made these `changes`."""
+    reason = f"{changes} during the test; run it again, or pause what makes that change"
+    return Decision(UNKNOWN, f"{reason}; with that change: {observed}" if observed else reason)
+
+
+def interference(record: ExperimentRecord) -> str:
+    """Describe the changes by others that may explain a failure, or return an empty string."""
+    if not record.interference or any(c.name in INTEGRITY_CHECKS and c.verdict == FAIL for c in record.checks):
+        return ""
+    only_delays = all(change.influence is Influence.DELAYS for change in record.interference)
+    has_outage = any(target.verdict == FAIL for target in record.targets) or record.stop is not None
+    if only_delays and (has_outage or _undisturbed(record).verdict == PASS):
+        return ""
+    return describe_changes(record)
+
+
+def describe_changes(record: ExperimentRecord) -> str:
+    """Describe all changes by others, or return an empty string."""
+    return join_truncated(list(dict.fromkeys(change.text for change in record.interference)))
+
+
+def _undisturbed(record: ExperimentRecord) -> Decision:
     decision = _not_run(record) or _unproven(record) or _failed(record) or _uncertain(record) or _passed(record)
     if record.starvation and decision.verdict == UNKNOWN:
         decision = Decision(UNKNOWN, f"{record.starvation}; {decision.reason}")
@@ -133,3 +168,15 @@ def _checks_with(verdict: Verdict, record: ExperimentRecord) -> list[str]:
 
 def _describe(check: Check) -> str:
     return f"{check.name}: {check.message}"
+
+
+def without_blame(result: Result, decision: Decision) -> Result:
+    """Return a result with this decision, in which no target, check or dependency counts against the application."""
+    return replace(
+        result,
+        verdict=decision.verdict,
+        reason=decision.reason,
+        targets=[replace(target, verdict=UNKNOWN, budget_s=None) for target in result.targets],
+        checks=[replace(check, verdict=UNKNOWN) if check.verdict == FAIL else check for check in result.checks],
+        dependencies=[],
+    )

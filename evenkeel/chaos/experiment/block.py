@@ -11,8 +11,9 @@ from __future__ import annotations
 import logging
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from dataclasses import dataclass, field
+from functools import partial
 
 from evenkeel.base import progress
 from evenkeel.base.crash import raise_if_crash
@@ -20,8 +21,9 @@ from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.context.experiment_context import OtherFaults
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.steps import injection, preparation, recovery, stop_conditions, sustaining
+from evenkeel.chaos.experiment.steps import injection, interference, preparation, recovery, stop_conditions, sustaining
 from evenkeel.chaos.faults.fault_checks import Ending, by_type
+from evenkeel.chaos.history.outside_changes import ChangeWatcher, OwnWrites
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
@@ -46,6 +48,7 @@ class _Stack:
     runs: list[ExperimentRun] = field(default_factory=list)  # also those of the blocks that have ended
     monitor: Monitor = field(default_factory=Monitor)
     step_lock: threading.RLock = field(default_factory=threading.RLock)
+    own_writes: OwnWrites = field(default_factory=OwnWrites)
     signals: Sequence[str] = ()  # the names of those that have arrived
 
 
@@ -98,6 +101,8 @@ class Block:
         rollback fails, the watchdog keeps trying.
         """
         with self._on_stack():
+            record = partial(interference.record, self.run)
+            self._changes = ChangeWatcher(self.run.context.rest, self._stack.own_writes, record)
             try:
                 with suppress(Interrupted), self._stopping():
                     yield
@@ -117,7 +122,9 @@ class Block:
                 run.session = sessions[0]
                 self._earlier_entries = frozenset(entry.id for entry in run.session.journal.entries())
             self._start_watching()
+            self._changes.watch(interference.workloads(run))
             self._prepare()
+            self._changes.watch(dict.fromkeys(run.victim.paths, run.victim.fields))
 
     def require_sustainable(self) -> None:
         """Check that the prepared fault can last as long as the caller's code."""
@@ -142,7 +149,10 @@ class Block:
             stop_conditions.require_clear(conditions)
             self._watching.enter_context(self.run.monitor.watching(conditions, self._roll_back_for_caller))
             self._sustainer.start()
-            injection.inject(self.run)
+            with self._writing():
+                injection.inject(self.run)
+            if self.run.victim.fields:
+                self._changes.read()
             self._verify()
 
     def run_to_end(self) -> None:
@@ -168,6 +178,8 @@ class Block:
             self._stopped = True
             recovery.note_ended_effects(self._inner_runs)
             self._sustainer.confirm()
+            if run.victim.fields and run.monitor.trigger is None:
+                self._changes.read()  # afterwards, a field that others have removed would look rolled back
             self._end_fault()
             self._watching.close()
             if run.monitor.trigger is not None:
@@ -280,6 +292,7 @@ class Block:
                     if evaluate:
                         self._try(self._run_final_checks)
                 finally:
+                    self._try(self._changes.stop)
                     self._try(self._clean_up)
             run.trigger = run.monitor.trigger
         if evaluate:
@@ -307,7 +320,15 @@ class Block:
                 inner.run.problems.append(f"it was rolled back early, with the enclosing {self.run.experiment.name}")
                 inner._aborted = True
                 inner._try(inner._roll_back)
-        recovery.roll_back(self.run)
+        with self._writing():
+            recovery.roll_back(self.run)
+
+    @contextmanager
+    def _writing(self) -> Iterator[None]:
+        """Keep all open blocks from taking this one's edits for somebody else's."""
+        edits = bool(self.run.victim.fields) or self.run.fault.restores_values
+        with self._stack.own_writes.writing() if edits else nullcontext():
+            yield
 
     def _roll_back_for_caller(self) -> None:
         """Roll all faults back from a monitor's thread, because the caller's code goes on despite a stop condition."""

@@ -10,6 +10,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base.profile import Profile
+from evenkeel.chaos.checks.record import Influence, Interference
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.experiment import Experiment
@@ -24,6 +25,7 @@ from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.monitor import Monitor, Trigger
+from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
 
 NO_VICTIM = Victim("", "")
@@ -39,6 +41,7 @@ class Injection(msgspec.Struct):
     already_terminating: frozenset[str] = frozenset()  # the UIDs of pods whose shutdown is no effect of the fault
     before: Evidence = {}
     after: Evidence = {}
+    rollback: Rollback | None = None
     journal_entry: int | None = None
     retries: Retries = msgspec.field(default_factory=Retries)
 
@@ -60,6 +63,7 @@ class ExperimentRun(msgspec.Struct):
     monitor: Monitor = msgspec.field(default_factory=Monitor)
     session: SafetySession | None = None
 
+    has_test_code: bool = False  # it runs within the block, and may change the cluster itself
     aimed_at_control_plane: bool = False
     victim: Victim = NO_VICTIM
     injection: Injection = msgspec.field(default_factory=Injection)
@@ -70,6 +74,7 @@ class ExperimentRun(msgspec.Struct):
     trigger: Trigger | None = None  # the stop condition that had triggered when the block ended
 
     problems: list[str] = []  # reasons why the verdict can't be a pass, in order of occurrence
+    interference: list[Interference] = []
     refusals: list[str] = []
     not_applicable: str = ""
     checks: list[Check] = []
@@ -87,6 +92,11 @@ class ExperimentRun(msgspec.Struct):
     def is_nested(self) -> bool:
         """Whether the fault of another block is in place too."""
         return self.context.other_faults is not None
+
+    @property
+    def is_invalidated(self) -> bool:
+        """Whether somebody else's change has left the fault without a verdict, so that it need not be observed."""
+        return any(change.influence is Influence.INVALIDATES for change in self.interference)
 
     @property
     def is_ending_early(self) -> bool:

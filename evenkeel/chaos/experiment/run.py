@@ -34,8 +34,8 @@ def run(
     """Inject a fault, measure the outages, and undo it. Errors are in the result's verdict and reason.
 
     When this returns, everything is undone, or the result says what is not and the watchdog keeps trying. An
-    experiment that has no verdict because other work starved the machine is run once more, if `may_repeat`.
-    `audits` run before and after it.
+    experiment that has no verdict because other work starved the machine, or because others changed its target, is run
+    once more if `may_repeat`. `audits` run before and after it.
 
     Raises:
         InternalError: Evenkeel crashed. The fault was rolled back.
@@ -43,10 +43,10 @@ def run(
     if audits is not None:
         audits.before()
     conclusion, repeatable, hit = _attempt(experiment, settings, fault)
-    starvation = conclusion.record.starvation or _stall(conclusion.record)
-    starved = bool(starvation) and conclusion.result().verdict == UNKNOWN
-    if repeated := may_repeat and repeatable and starved:
-        progress.report(f"{starvation}; trying once more")
+    first = conclusion.result()
+    disturbance = first.interference or conclusion.record.starvation or _stall(conclusion.record)
+    if repeated := may_repeat and repeatable and bool(disturbance) and first.verdict == UNKNOWN:
+        progress.report(f"{disturbance}; trying once more")
         conclusion = _choose_attempt(conclusion, _attempt(experiment, settings, fault)[0])
     if audits is not None and conclusion.record.injected:
         conclusion = conclusion.with_audit(audits.after(hit))
@@ -98,7 +98,10 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
     conclusion = block.conclusion()
     built_in = catalogue.is_built_in(fault)  # the actions of a user's own file may not be repeatable
     record = conclusion.record
-    repeatable = built_in and experiment_run.recovered and not record.problems and record.stop is None
+    has_ended_well = experiment_run.recovered and not record.problems
+    if record.interference:
+        has_ended_well = (record.healthy or not record.injected) and not record.interrupted
+    repeatable = built_in and has_ended_well and record.stop is None
     hit = {str(app) for app in experiment_run.context.applications}
     hit.update(uid for footprint in experiment_run.injection.footprints for uid in footprint.uids)
     return conclusion, repeatable, hit if fault.hits_only_pods else None

@@ -19,6 +19,7 @@ from evenkeel.chaos.faults.fault_checks import FaultCheck
 from evenkeel.chaos.faults.observers import FaultObserver
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.outside_changes import Scaling
 from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -106,6 +107,10 @@ class Fault(ABC):
     checks: Sequence[FaultCheck] = ()
     is_injected: bool = True  # False if its block begins undisturbed, and the test itself makes the change
     is_gradual: bool = False  # its proof is only its beginning, so a block that ended there would test nothing
+    allowed_scaling: Collection[Scaling] = ()
+    """Scaling by others that only starts or stops pods as the fault does anyway, and so excuses no failed request."""
+    restores_values: bool = False
+    """Whether `rollback` reads values that it will write back. The fault does not start if they have changed since."""
     persistence: Persistence | None = None  # None for an event, such as a kill, as opposed to a state
     finish: Callable[[ExperimentContext, Victim, BlockEnd], None] | None = None
     """A function that completes the proof at the end of the block, while stop conditions still apply. It raises

@@ -32,6 +32,8 @@ class Victim(msgspec.Struct, frozen=True):
     target: str = ""  # the key in `Fault.targets`, if the fault treats its targets differently
     tag: str = ""  # a unique name for the objects that this experiment run creates
     edges: tuple[ResolvedEdge, ...] = ()  # the callers and dependencies of a fault on edges
+    paths: tuple[str, ...] = ()  # the API paths of the objects that the fault edits
+    fields: tuple[tuple[str, ...], ...] = ()  # what it sets in them, such as ("spec", "replicas")
 
     @classmethod
     def from_pods(cls, *pods: Pod, **fields: Any) -> Victim:

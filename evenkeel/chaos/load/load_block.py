@@ -37,6 +37,7 @@ class _LoadBlock(Block):
             LoadTestError: The block was refused, stopped, not proven or not rolled back.
             Interrupted: A signal has arrived.
         """
+        self.run.has_test_code = True
         with self.opened():
             self.prepare()
             self.start()

@@ -264,6 +264,7 @@ def _merged(results: Sequence[Result]) -> Result:
         target="; ".join(each.target for each in results),
         verdict=merge(each.verdict for each in started),
         reason="; ".join(reasons) or results[0].reason,
+        interference="; ".join(dict.fromkeys(result.interference for result in results if result.interference)),
         stop_reason=next(filter(None, (each.stop_reason for each in results)), ""),
         blast_radius=list(dict.fromkeys(service for each in results for service in each.blast_radius)),
     )

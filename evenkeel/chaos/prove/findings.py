@@ -17,7 +17,7 @@ from evenkeel.base.result.plan import Omission, PlanResult, Stage, Subject, Test
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence
 from evenkeel.base.result.verdict import merge
-from evenkeel.chaos.checks.verdict import with_checks
+from evenkeel.chaos.checks.verdict import Decision, excused, with_checks, without_blame
 from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, services, strengths
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
@@ -28,7 +28,7 @@ from evenkeel.report.plan import describe_weakness
 MAX_ATTEMPTS = 3  # faults that have a subject's target as their only one
 NOT_REPEATED = "it did not repeat"
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
-UNCLEAR = "an overloaded or shared fault showed failures, and there was no time to repeat it"
+UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
 _UNHEALTHY = {WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS}  # their back-off outlasts the fault
 _SAME_SYMPTOM = {WeaknessKind.READY_TOO_EARLY, WeaknessKind.CUT_AT_SHUTDOWN}
 
@@ -57,6 +57,7 @@ class Findings:
     _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
     _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))  # targets, by their shared fault
     _attempts: Counter[Subject] = field(default_factory=Counter)
+    _disturbed: Counter[Subject] = field(default_factory=Counter)  # faults during which others changed the target
     _measured_cells: dict[Subject, Cell] = field(default_factory=dict)
 
     @property
@@ -129,6 +130,9 @@ class Findings:
             service.name: service.detail for service in result.services if service.evidence is Evidence.TESTED
         }
         result = replace(result, services=[])  # only the plan knows which of them users call
+        if result.interference and result.verdict is not PASS:
+            self._repeat_undisturbed(fault, result, result.reason)
+            return
         if trial is None:
             self._results.append(result)
             for subject in fault.subjects:
@@ -141,6 +145,9 @@ class Findings:
         sightings = [*causes.diagnose(trial, application), *control_group.bystanders(trial, application)]
         sightings += limits.exceeded(application, trial, outcomes, sightings)
         sightings = [self._with_acceptance(application, each) for each in sightings]
+        if result.interference and sightings:
+            self._repeat_undisturbed(fault, result, excused(result.interference).reason)
+            return
         is_news = result.verdict is FAIL or any(self._known(each.weakness) is None for each in sightings)
         if is_news and (overload := control_group.overload(trial, application)):
             self._discard(fault, result, f"the cluster was overloaded: {overload}")
@@ -297,6 +304,19 @@ class Findings:
         targets = [replace(each, kind="overloaded", verdict=UNKNOWN, budget_s=None) for each in result.targets]
         verdict = FAIL if result.stop_reason else UNKNOWN if given_up else NOT_APPLICABLE
         self._results.append(replace(result, verdict=verdict, reason=reason, starvation=reason, targets=targets))
+
+    def _repeat_undisturbed(self, fault: PlannedFault, result: Result, reason: str) -> None:
+        """Keep the result of a fault that others have interfered with, without blame. Each subject gets another."""
+        self._attempts.subtract(fault.subjects if len(fault.targets) == 1 else ())
+        self._disturbed.update(fault.subjects)
+        self._unclear.update(fault.subjects)
+        self.alone.update(() if fault.hits_nodes else fault.subjects)
+        is_final = bool(result.stop_reason or (result.injected and not result.healed))
+        given_up = [subject for subject in fault.subjects if is_final or self._disturbed[subject] >= MAX_ATTEMPTS]
+        for subject in given_up:
+            self.give_up(subject, reason)
+        repeated = Decision(NOT_APPLICABLE, f"to be repeated, because {result.interference}")
+        self._results.append(without_blame(result, Decision(UNKNOWN, reason) if given_up else repeated))
 
     def _add_cells(self, rows: Sequence[Row], outcomes: Sequence[CellOutcome]) -> None:
         self.cells += outcomes

@@ -10,7 +10,7 @@ from filelock import FileLock, Timeout
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.safety.journal import Entry, Journal, JournalError
-from evenkeel.chaos.safety.rollback import apply_rollback, resolve
+from evenkeel.chaos.safety.rollback import IncompleteRollbackError, apply_rollback, resolve
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters import reopen
 from evenkeel.kube.clusters.cluster import Cluster, ClusterGoneError
@@ -27,6 +27,7 @@ class HealResult(msgspec.Struct, frozen=True, kw_only=True):
 
     undone: list[str]
     failed: list[str]
+    incomplete: list[str] = []  # what the `undone` ones have left for the user
 
 
 def preload(entries: Iterable[Entry], open_cluster: ClusterOpener = reopen) -> None:
@@ -66,6 +67,7 @@ def heal(
     """
     undone: dict[int, str] = {}
     errors: dict[int, str] = {}
+    incomplete: list[str] = []
 
     def remaining() -> list[Entry]:
         return [entry for entry in journal.pending() if entry.id not in keep and entry.id not in undone]
@@ -77,7 +79,7 @@ def heal(
                 for entry in remaining():
                     if not entry.fault and not in_order:
                         continue
-                    failure = _try_rollback(entry, open_cluster)
+                    failure = _try_rollback(entry, open_cluster, incomplete)
                     if failure:
                         if errors.get(entry.id) != failure:
                             logger.warning("not undone yet: %s: %s", entry.rollback.text, failure)
@@ -92,7 +94,7 @@ def heal(
         if not remaining():
             break
     failed = [f"{entry.rollback.text}: {errors.get(entry.id, 'not tried')}" for entry in remaining()]
-    return HealResult(undone=list(undone.values()), failed=failed)
+    return HealResult(undone=list(undone.values()), failed=failed, incomplete=incomplete)
 
 
 def _record_done(journal: Journal, entry: Entry, by: str, paused: bool) -> None:
@@ -104,10 +106,13 @@ def _record_done(journal: Journal, entry: Entry, by: str, paused: bool) -> None:
         logger.warning("undone, but `evenkeel cluster heal` will undo it again, as %s: %s", reason, entry.rollback.text)
 
 
-def _try_rollback(entry: Entry, open_cluster: ClusterOpener) -> str:
+def _try_rollback(entry: Entry, open_cluster: ClusterOpener, incomplete: list[str]) -> str:
     """Apply the entry's rollback. Return the error message, or an empty string on success."""
     try:
         apply_rollback(entry.rollback, open_cluster)
+    except IncompleteRollbackError as error:
+        logger.warning("%s: %s", entry.rollback.text, error)
+        incomplete.append(f"{entry.rollback.text}: {error}")
     except ClusterGoneError as error:
         logger.info("nothing to undo: %s: %s", entry.rollback.text, error)
     except Exception as error:

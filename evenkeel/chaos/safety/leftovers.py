@@ -144,7 +144,7 @@ def roll_back(leftover: Leftover, timeout_s: float, *, take_over: bool = False) 
             await_end(owner.process)
     journal.open(HEAL_ROLE)
     result = heal(journal, HEAL_ROLE, timeout_s=max(0.0, deadline - time.monotonic()))
-    return Outcome(run=leftover.run, state=State.DEAD, undone=result.undone, failed=result.failed)
+    return Outcome(run=leftover.run, state=State.DEAD, undone=result.undone, failed=result.failed + result.incomplete)
 
 
 def entry_ids(leftover: Leftover) -> dict[str, str]:

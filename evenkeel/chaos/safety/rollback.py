@@ -40,6 +40,10 @@ class RollbackError(Exception):
     """A change could not be rolled back, or not yet. The message names the change and what to do next."""
 
 
+class IncompleteRollbackError(RollbackError):
+    """A rollback has done all that it may, so it is not retried. The message says what is left for the user."""
+
+
 class Rollback(msgspec.Struct, frozen=True, kw_only=True):
     """A call of a rollback action, as plain data that another process can read from the journal."""
 

@@ -100,6 +100,7 @@ class FakeRest:
     """A fake REST client with the metrics APIService, its Service and its Deployment."""
 
     find = Rest.find
+    replicas = 2
 
     def __init__(self, *, available: list[str], selector: dict[str, str] | None = None, served: bool = True) -> None:
         self.available = available
@@ -123,7 +124,15 @@ class FakeRest:
 
     def items(self, path: str, kind: type[Any]) -> Any:
         template = {"metadata": {"labels": {"k8s-app": "metrics-server", "x": "y"}}}
-        return [msgspec.convert({"metadata": {"name": "server"}, "spec": {"template": template}}, kind)]
+        return [
+            msgspec.convert(
+                {
+                    "metadata": {"name": "server", "resourceVersion": "7"},
+                    "spec": {"replicas": self.replicas, "template": template},
+                },
+                kind,
+            )
+        ]
 
     def merge(self, path: str, body: Any) -> None:
         self.merged.append((path, body))
@@ -169,9 +178,21 @@ def scale_back(api: FakeRest, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_rollback_waits_until_the_metrics_api_is_available(monkeypatch: pytest.MonkeyPatch) -> None:
     api = FakeRest(available=["False", "True"])
+    api.replicas = 0
     scale_back(api, monkeypatch)
     assert api.deleted == ["horizontalpodautoscalers", "deployments"]
-    assert api.merged == [("/apis/apps/v1/namespaces/kube-system/deployments/server/scale", {"spec": {"replicas": 2}})]
+    assert api.merged == [
+        (
+            "/apis/apps/v1/namespaces/kube-system/deployments/server/scale",
+            {"metadata": {"resourceVersion": "7"}, "spec": {"replicas": 2}},
+        )
+    ]
+
+
+def test_rollback_keeps_the_replicas_that_others_have_set(monkeypatch: pytest.MonkeyPatch) -> None:
+    api = FakeRest(available=["True"])
+    scale_back(api, monkeypatch)
+    assert api.merged == []
 
 
 def test_a_metrics_api_that_does_not_come_back_is_named(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,7 +14,7 @@ from evenkeel.chaos.faults.nodes import eviction
 from evenkeel.chaos.faults.nodes.node_drain import NodeDrain
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.safety.preflight import ClusterState
-from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.nodes.shells import pod as node_shell
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import Rest, RestError
@@ -33,8 +33,6 @@ class FakeRest:
         self.refusals = dict(refusals or {})
         self.stuck = stuck
         self.evicted: list[str] = []
-        self.merged: list[tuple[str, Any]] = []
-        self.missing_node = False
 
     def items(self, path: str, kind: type[Any], query: Mapping[str, str]) -> Any:
         assert query == {"fieldSelector": "spec.nodeName=worker-1"}
@@ -53,12 +51,6 @@ class FakeRest:
             self.pods[name]["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
         else:
             del self.pods[name]
-        return b""
-
-    def merge(self, path: str, body: Any) -> bytes:
-        if self.missing_node:
-            raise RestError("404", 404)
-        self.merged.append((path, body))
         return b""
 
 
@@ -140,16 +132,6 @@ def test_drain_survives_a_transient_api_error() -> None:
     api.items = flaky_items  # type: ignore[method-assign]
     drain(api)
     assert api.evicted == ["a"]
-
-
-def test_uncordon_removes_unschedulable_and_ignores_a_deleted_node(monkeypatch: pytest.MonkeyPatch) -> None:
-    api = FakeRest()
-    monkeypatch.setattr(Rest, "for_cluster", lambda cluster: api)
-    cluster = cast(Cluster, object())
-    eviction.uncordon(cluster, "worker-1")
-    assert api.merged == [("/api/v1/nodes/worker-1", {"spec": {"unschedulable": None}})]
-    api.missing_node = True
-    eviction.uncordon(cluster, "worker-1")
 
 
 @pytest.mark.parametrize(

@@ -17,7 +17,7 @@ from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observers import has_recovered
 from evenkeel.chaos.faults.pods import revisions, rollback_progress
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION, RolloutState
-from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
+from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate, check_rollout
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import Change
 from evenkeel.chaos.safety.rollback import RollbackError
@@ -39,49 +39,30 @@ def template(**annotations: str) -> dict[str, Any]:
     return {"metadata": metadata, "spec": {"containers": containers}}
 
 
-def apply_patch(document: dict[str, Any], patch: revisions.Patch) -> dict[str, Any]:
-    """Apply the subset of RFC 6902 that the fault uses. Raise `KeyError` where an API server responds with 422."""
-    patched: Any = msgspec.json.decode(msgspec.json.encode({"spec": {"template": document}}))
-    for operation in patch:
-        *parents, last = [p.replace("~1", "/") for p in operation["path"].split("/")[1:]]
-        parent = patched
-        for part in parents:
-            parent = parent[int(part)] if isinstance(parent, list) else parent[part]
-        match operation["op"]:
-            case "test" if parent.get(last) != operation["value"]:
-                raise KeyError(operation["path"])
-            case "add":
-                parent[last] = operation["value"]
-            case "replace":
-                parent[last] = parent[last] and operation["value"]
-            case "remove":
-                del parent[last]
-    return dict(patched["spec"]["template"])
-
-
 @pytest.mark.parametrize("never_ready", [False, True])
 @pytest.mark.parametrize("annotations", [{}, {"team": "shop"}])
-def test_reverse_patch_restores_the_pod_template(annotations: dict[str, str], never_ready: bool) -> None:
+def test_the_rollback_restores_the_pod_template(annotations: dict[str, str], never_ready: bool) -> None:
     before = template(**annotations)
-    forward, reverse = revisions.revision_and_revert_patches(before, "good-1", never_ready=never_ready)
-    patched = apply_patch(before, forward)
+    probes = revisions.readiness_probes(before) if never_ready else {}
+    patched = revisions.with_test_revision(before, "good-1", probes)
     assert patched["metadata"]["annotations"] == {**annotations, TAG_ANNOTATION: "good-1"}
     ports = [c.get("readinessProbe", {}).get("tcpSocket", {}).get("port") for c in patched["spec"]["containers"]]
     assert ports == ([1, 1] if never_ready else [None, None])
-    assert apply_patch(patched, reverse) == before
+    assert revisions.without_test_revision(patched, "good-1", probes) == before
+    assert "s3cr3t" not in str(probes)
 
 
-def test_reverse_patch_does_not_contain_other_template_fields() -> None:
-    _, reverse = revisions.revision_and_revert_patches(template(), "bad-1", never_ready=True)
-    assert "s3cr3t" not in str(reverse)
+def test_the_rollback_keeps_a_release_that_arrived_meanwhile() -> None:
+    def released(changed: dict[str, Any]) -> dict[str, Any]:
+        web, side = changed["spec"]["containers"]
+        changed["metadata"].setdefault("annotations", {})["release"] = "2"
+        web["readinessProbe"]["periodSeconds"] = 7
+        changed["spec"]["containers"] = [side | {"readinessProbe": {"b": 2}}, web | {"image": "web:2"}]
+        return changed
 
-
-def test_reverse_patch_fails_on_a_template_that_was_changed_since() -> None:
-    forward, reverse = revisions.revision_and_revert_patches(template(), "good-1", never_ready=False)
-    patched = apply_patch(template(), forward)
-    patched["metadata"]["annotations"][TAG_ANNOTATION] = "good-2"
-    with pytest.raises(KeyError):
-        apply_patch(patched, reverse)
+    probes = revisions.readiness_probes(template())
+    patched = revisions.with_test_revision(template(), "bad-1", probes)
+    assert revisions.without_test_revision(released(patched), "bad-1", probes) == released(template())
 
 
 def rollout_state(
@@ -153,6 +134,16 @@ def verdict_of_bounds(*states: RolloutState) -> str:
     ).verdict
 
 
+@pytest.mark.parametrize(("ready", "verdict"), [(4, "pass"), (3, "fail")])
+def test_the_bounds_allow_for_pods_that_an_autoscaler_adds(ready: int, verdict: str) -> None:
+    scaled = RolloutBounds(replicas=6, unavailable=0, surge=1)
+    changes = rollout_changes(
+        msgspec.structs.replace(rollout_state(4, 4, "n1"), bounds=BOUNDS),
+        msgspec.structs.replace(rollout_state(6, ready, "n1"), bounds=scaled),
+    )
+    assert [check.verdict for check in check_rollout(observation_of(changes, 0.5, victim("good")))] == [verdict]
+
+
 def test_rollout_bounds_must_hold_at_every_poll() -> None:
     assert verdict_of_bounds(rollout_state(4, 4, "n1"), rollout_state(3, 3, "n1", 1)) == "pass"
     assert verdict_of_bounds(rollout_state(4, 4), rollout_state(4, 3, "n1")) == "fail"  # one too few for a moment
@@ -215,15 +206,9 @@ class FakeRest:
     def __init__(self, pods: Sequence[int]) -> None:
         self.pods = list(pods)
         self.deleted: list[str] = []
-        self.patched = 0
-        self.error: RestError | None = None
 
-    def request(self, method: str, path: str, body: Any, content_type: str) -> bytes:
-        assert (method, content_type) == ("PATCH", "application/json-patch+json")
-        self.patched += 1
-        if self.error:
-            raise self.error
-        return b""
+    def find(self, path: str, kind: type[Any]) -> None:
+        """The Deployment is gone, which is no error."""
 
     def items(self, path: str, kind: type[Any], *, timeout_s: float) -> Any:
         count = self.pods.pop(0) if len(self.pods) > 1 else self.pods[0]
@@ -239,7 +224,7 @@ class FakeRest:
 
 def roll_back(api: FakeRest, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Rest, "for_cluster", lambda cluster: api)
-    revisions.restore_deployment(cast(Cluster, object()), "reference", "web", "bad-1", [])
+    revisions.restore_deployment(cast(Cluster, object()), "reference", "web", "bad-1", {})
 
 
 def test_injected_replica_set_is_deleted_when_its_last_pod_is_gone(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -247,16 +232,6 @@ def test_injected_replica_set_is_deleted_when_its_last_pod_is_gone(monkeypatch: 
     roll_back(api, monkeypatch)
     assert api.deleted == ["/apis/apps/v1/namespaces/reference/replicasets/web-bad"]
     assert api.pods == [0]
-
-
-@pytest.mark.parametrize("status", [404, 422])
-def test_a_deployment_that_is_gone_or_was_updated_since_is_no_error(
-    status: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    api = FakeRest([0])
-    api.error = RestError("PATCH …", status)
-    roll_back(api, monkeypatch)
-    assert (api.patched, len(api.deleted)) == (1, 1)
 
 
 def test_rollback_names_a_deployment_that_replaces_no_pod(monkeypatch: pytest.MonkeyPatch) -> None:

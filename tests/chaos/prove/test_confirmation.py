@@ -474,3 +474,15 @@ def test_a_second_service_that_got_no_request_is_pointed_out() -> None:
     web = dataclasses.replace(ALONE.services[WEB], aliases=frozenset({WEB, "shop/public"}))
     run = Rehearsal(application(web), ROLLOUT).run(shows(requests(WEB)))
     assert (Caveat.OTHER_SERVICES, WEB) in run.findings.caveats
+
+
+@pytest.mark.parametrize(("later", "exit_code"), [((), 0), ((BLIP,), 1)])
+def test_a_fault_that_others_have_disturbed_is_repeated(later: tuple[Failing, ...], exit_code: int) -> None:
+    run = Rehearsal(ALONE, ROLLOUT).run(shows(requests(WEB, BLIP)), time_for=2, interference="a release")
+    assert (kinds(run), run.exit_code) == (([], []), 5)
+    assert run.run(shows(requests(WEB, *later))).exit_code == exit_code
+
+
+def test_a_fault_that_others_always_disturb_blames_nobody() -> None:
+    run = Rehearsal(ALONE, ROLLOUT).run(shows(requests(WEB, BLIP)), interference="a release")
+    assert (len(run.faults), kinds(run), run.exit_code) == (MAX_ATTEMPTS, ([], []), 5)

@@ -99,6 +99,7 @@ def _record(run: ExperimentRun, measured: Result) -> ExperimentRecord:
         lost_access=injected and bool(access.describe_lapse(run.context.rest, run.times.injected)),
         hit_unprobed=bool(measured.unprobed) and services.hits_application(run, run.victim),
         starvation=measured.starvation,
+        interference=tuple(run.interference),
         stop=_stop(run),
         targets=tuple(measured.targets),
         checks=tuple(measured.checks),

@@ -79,6 +79,7 @@ def prepare(run: ExperimentRun) -> None:
         progress.report(f"accepted outage: {service}")
     if (rollback := fault.rollback(run.context, victim)) is not None:
         _require_own_rollback(run, rollback)
+        run.injection.rollback = rollback
         run.injection.journal_entry = run.active_session.journal.record(fault.id, rollback)
     context = run.context.with_guard(run.active_session.guard.check, run.monitor.change)
     if fault.requirements.setup is not None:
@@ -141,6 +142,9 @@ def _applications_hit(context: ExperimentContext, victim: Victim) -> list[str] |
 def inject(run: ExperimentRun) -> None:
     """Inject the prepared fault. Raises `GuardError` if the watchdog is gone, and whatever the fault raises."""
     guard = run.active_session.guard
+    if run.fault.restores_values and run.fault.rollback(run.context, run.victim) != run.injection.rollback:
+        observed = "has changed since the fault was prepared, and the rollback would undo that"
+        raise RefusedError([Refusal(str(run.victim), observed, "run the fault again")])
     progress.report(f"{run.fault.title}: {run.victim}")
     guard.check()
     run.monitor.check()
@@ -180,6 +184,9 @@ def verify(run: ExperimentRun) -> None:
                 break
         except Exception as error:  # any request can fail in a disrupted cluster, so retry
             last_error = error
+        if run.is_invalidated:
+            run.problems.append(f"{run.victim} was changed before the fault took effect")
+            break
     else:
         raise_if_crash(last_error)
         detail = f"; the last attempt to check failed: {last_error}" if last_error else ""

@@ -82,7 +82,7 @@ def observe(run: ExperimentRun, clients: Clients) -> None:
     probes_recovered = NEVER
     cluster_recovered = NEVER
     elapsed = -NEVER
-    while elapsed < max_s:
+    while elapsed < max_s and not run.is_invalidated:
         elapsed = run.clock.now() - run.times.injection_finished
         run.active_session.guard.check()
         run.monitor.check()
@@ -155,6 +155,7 @@ def roll_back(run: ExperimentRun) -> None:
         # Roll back only the fault: the final checks still need the run's Lease and its writes.
         others = frozenset(entry.id for entry in journal.entries() if entry.id != run.injection.journal_entry)
         result = heal_journal(journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, keep=others)
+        run.problems += result.incomplete
         if result.failed:
             raise RollbackFailedError(f"rollback failed: {'; '.join(result.failed)}; run `evenkeel cluster heal`")
     run.times.rollback_finished = run.clock.now()

@@ -6,31 +6,38 @@ with the values, which the rollback empties.
 
 from __future__ import annotations
 
+import logging
 import os
 import re
 import tempfile
+import time
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.faults.changes import revision_history
+from evenkeel.chaos.faults.changes import revision_history, stale_pods
 from evenkeel.chaos.faults.pods.revisions import kept_pods
 from evenkeel.chaos.safety import overlap
-from evenkeel.chaos.safety.rollback import RollbackError, rollback_action
+from evenkeel.chaos.safety.rollback import IncompleteRollbackError, RollbackError, rollback_action
 from evenkeel.chaos.safety.state import refuse_foreign
 from evenkeel.kube.clusters.cluster import Cluster
-from evenkeel.kube.merging import value_at, with_value, without
+from evenkeel.kube.merging import undone, value_at, with_value, without
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.kube.rest import Rest, RestError, resource_path
+
+logger = logging.getLogger("evenkeel.heal")
 
 Manifest = dict[str, Any]
 Field = tuple[str, ...]
 
 CONTROLLER_TIMEOUT_S = 10.0
+STATUS_DELAY_S = 2.0  # for a kubelet to see a restored object, and to report the containers that it has just started
 TEMPLATE = ("spec", "template")
 _VERSION = ("metadata", "resourceVersion")
 _SET_BY_SERVER = (
@@ -39,7 +46,7 @@ _SET_BY_SERVER = (
     ("metadata", "managedFields"),
     ("metadata", "annotations", "deprecated.daemonset.template.generation"),
 )
-_SHARED_LISTS = (("spec", "taints"), ("metadata", "finalizers"))  # controllers add and remove their own items
+SHARED_LISTS = (("spec", "taints"), ("metadata", "finalizers"))  # controllers add and remove their own items
 _CAUSE = re.compile(
     r'unknown field "[\w.\[\]]+"|admission webhook "[\w.-]+"|field is immutable|Go struct field [\w.]+'
     r"|[\w.\[\]]+: (?:(?:Invalid|Required|Unsupported|Duplicate) value|Forbidden|Not found|Too long)"
@@ -51,6 +58,10 @@ class Edit(msgspec.Struct, frozen=True):
 
     forward: Manifest = {}
     backward: Manifest = {}
+    consumers: dict[str, list[str]] = {}  # `stale_pods.consumers` from before the edit
+    unready: dict[str, int] = {}  # and `stale_pods.unready_counts`
+    is_undone: bool = False  # in the object. A retry must not take the rollback of an outer patch for this edit
+    stale: list[str] | None = None  # the UIDs of the pods that started while it was in place, once they are known
 
     @classmethod
     def between(cls, before: Manifest, after: Manifest) -> Edit:
@@ -61,7 +72,7 @@ class Edit(msgspec.Struct, frozen=True):
     def is_in_place(self, current: Manifest, field: Field) -> bool:
         """Return whether a field that was edited still has its new value in `current`."""
         old, new, now = (value_at(each, field) for each in (self.backward, self.forward, current))
-        if field in _SHARED_LISTS:
+        if field in SHARED_LISTS:
             return not _minus(_minus(new, old), now) and _minus(_minus(old, new), now) == _minus(old, new)
         return bool(now == new)
 
@@ -69,16 +80,9 @@ class Edit(msgspec.Struct, frozen=True):
         """Return whether each field of the pod template that was edited has its new value in `current`."""
         return all(self.is_in_place(current, field) for field in fields(value_at(self.forward, TEMPLATE), TEMPLATE))
 
-    def inverse(self, current: Manifest, field: Field = ()) -> Any:
-        """Return the merge patch that undoes this edit in `current`, and keeps what others have changed elsewhere."""
-        old, new, now = (value_at(each, field) for each in (self.backward, self.forward, current))
-        if field in _SHARED_LISTS and now != new:
-            return _minus(now, _minus(new, old)) + _minus(_minus(old, new), now) or None
-        if not (isinstance(new, dict) and isinstance(now, dict) and isinstance(old, dict | None)):
-            return old
-        patch = {key: self.inverse(current, (*field, key)) for key in new}
-        is_emptied = all(key in patch and patch[key] is None for key in now)
-        return None if old is None and is_emptied else patch
+    def undone(self, current: Manifest) -> Manifest:
+        """Return `current` without this edit, but with everything that others have changed since."""
+        return dict(undone(self.backward, self.forward, current, SHARED_LISTS))
 
     def save(self, file: Path) -> None:
         """Replace `file` in one step with one that only this user can read. Raises `OSError`."""
@@ -127,10 +131,20 @@ def send(rest: Rest, path: str, current: Manifest, patch: Manifest, query: Mappi
 
 
 @rollback_action("undo-patch")
-def undo(cluster: Cluster, path: str, uid: str, edit_file: str, revisions: Sequence[str] | None = None) -> None:
-    """Undo a saved edit, unless its object is gone or another one has taken its name.
+def undo(
+    cluster: Cluster,
+    path: str,
+    uid: str,
+    edit_file: str,
+    revisions: Sequence[str] | None = None,
+    accept_outage: bool = False,
+) -> None:
+    """Undo a saved edit, and replace the pods that have its values. An object that has been replaced is left alone.
 
     `revisions` are the UIDs of a workload's revisions before the edit. With them, the one that it has added is deleted.
+
+    Raises:
+        IncompleteRollbackError: The object is restored, but some pods keep the patched values.
     """
     rest = Rest.for_cluster(cluster)
     file = Path(edit_file)
@@ -139,14 +153,45 @@ def undo(cluster: Cluster, path: str, uid: str, edit_file: str, revisions: Seque
     refuse_foreign(file, file.lstat())
     edit = msgspec.json.decode(file.read_bytes() or b"{}", type=Edit)
     current = rest.find(path, Manifest) if edit.forward else None
-    if current is not None and current["metadata"]["uid"] == uid:
-        send(rest, path, current, edit.inverse(current))
-        is_stateful_set = (current["apiVersion"], current["kind"]) == ("apps/v1", "StatefulSet")
-        if is_stateful_set and value_at(edit.forward, TEMPLATE):
-            _force_rollback(rest, path)
-        if revisions is not None and value_at(edit.forward, TEMPLATE):
-            revision_history.remove(rest, path, revisions, edit.has_new_template)
+    try:
+        if current is not None and current["metadata"]["uid"] == uid:
+            if not edit.is_undone:
+                _restore(rest, path, current, edit)
+                edit = _noted(file, replace(edit, is_undone=True))
+            is_stateful_set = (current["apiVersion"], current["kind"]) == ("apps/v1", "StatefulSet")
+            if is_stateful_set and value_at(edit.forward, TEMPLATE):
+                _force_rollback(rest, path)
+            if revisions is not None and value_at(edit.forward, TEMPLATE):
+                revision_history.remove(rest, path, revisions, edit.has_new_template, accept_outage=accept_outage)
+        if current is not None and stale_pods.consumers(rest, current):
+            if edit.stale is None:
+                time.sleep(STATUS_DELAY_S)
+                started = stale_pods.consumers(rest, current).items()
+                edit = _noted(
+                    file, replace(edit, stale=[pod for pod, ids in started if ids != edit.consumers.get(pod)])
+                )
+            stale_pods.replace(
+                rest, stale_pods.namespace_of(current), edit.stale or (), edit.unready, accept_outage=accept_outage
+            )
+    except IncompleteRollbackError:
+        os.truncate(file, 0)
+        raise
     os.truncate(file, 0)  # this also works on a full disk
+
+
+def _restore(rest: Rest, path: str, current: Manifest, edit: Edit) -> None:
+    restored = edit.undone(current)
+    if restored != current:
+        send(rest, path, current, _difference(current, restored))
+    differing = (field for field in fields(edit.forward) if value_at(restored, field) != value_at(edit.backward, field))
+    if kept := [".".join(field) for field in differing if field not in SHARED_LISTS]:
+        logger.warning("%s: the rollback keeps what others have changed in %s; check the value", path, ", ".join(kept))
+
+
+def _noted(file: Path, edit: Edit) -> Edit:
+    with suppress(OSError):  # only a retry needs it, and a full disk must not stop the rollback
+        edit.save(file)
+    return edit
 
 
 def _force_rollback(rest: Rest, path: str) -> None:

@@ -42,7 +42,8 @@ def footprints(context: ExperimentContext, before: Manifest, after: Manifest) ->
     if rule is None or unknown:
         raise ClusterError(f"can't tell which pods depend on {', '.join(sorted(unknown))} of this {before['kind']}")
     hit = rule.footprint(context, msgspec.convert(before, rule.model), msgspec.convert(after, rule.model), changed)
-    return [hit] if hit.uids and hit.max_pods > 0 else []
+    # A surge takes no pod out of service, but gives its volume a second writer.
+    return [hit] if hit.uids and (hit.max_pods > 0 or changed & {"spec.template", "spec.replicas"}) else []
 
 
 def _of_pods(pods: Iterable[Pod], namespace: str = "", max_pods: float = math.inf) -> Footprint:

@@ -17,11 +17,11 @@ from evenkeel.chaos.history.cluster_history import History
 from evenkeel.chaos.history.follower import MAX_SETTLING_S, Follower
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, allow
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.field_managers import AUTOSCALERS
 from evenkeel.kube.merging import without
 from evenkeel.kube.rest import RestError
 
 POLL_S = 0.5
-AUTOSCALERS = frozenset({"kube-controller-manager", "keda"})  # as field managers; KEDA scales to and from zero itself
 
 
 class ObservedChange(Fault):

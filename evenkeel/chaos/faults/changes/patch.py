@@ -6,15 +6,18 @@ import secrets
 from base64 import b64encode
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
+from weakref import WeakValueDictionary
 
 import msgspec
+from msgspec.structs import replace
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
-from evenkeel.chaos.faults.changes import edit, revision_history, rollout
+from evenkeel.chaos.faults.changes import edit, revision_history, rollout, stale_pods
 from evenkeel.chaos.faults.changes.edit import Edit, Field, Manifest
 from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled, footprints
 from evenkeel.chaos.faults.disruption import Disruption
@@ -34,6 +37,8 @@ from evenkeel.kube.rest import Rest, RestError, retry_on_conflict
 
 PATCHED = "patched"
 POLL_S = 0.5
+
+_applied: WeakValueDictionary[Path, Patch] = WeakValueDictionary()  # by their files, oldest first
 
 
 @dataclass(frozen=True)
@@ -90,11 +95,18 @@ class Patch(Fault):
     timing = Timing(observe_s=(0, 120), healthy_within_s=240, verify_timeout_s=120)  # pods may have to terminate
 
     def __init__(
-        self, named: NamedObject, patch: Mapping[str, Any], confined_to: str = "", *, stuck: bool = False
+        self,
+        named: NamedObject,
+        patch: Mapping[str, Any],
+        confined_to: str = "",
+        *,
+        stuck: bool = False,
+        accept_outage: bool = False,
     ) -> None:
         self.id = "patch"
         self._named = named
         self._stuck = stuck
+        self._accept_outage = accept_outage
         self._patch: Manifest = msgspec.json.decode(msgspec.json.encode(dict(patch)))  # as the server will see it
         if named.kind == "Secret":  # the server never returns `stringData`
             for key, text in (self._patch.pop("stringData", None) or {}).items():
@@ -110,8 +122,9 @@ class Patch(Fault):
         self._adds_revision = has_template and resource.group == "apps" and named.kind in revision_history.RESOURCES
         if self._adds_revision:  # these are for the rollback
             needed += allow("list delete", revision_history.RESOURCES[named.kind], "apps", scope)
-            if named.kind == application.STATEFUL_SET:
-                needed.append(Permission("delete", "pods", "", scope))
+        if named.kind in stale_pods.KINDS or (has_template and named.kind in application.CONTROLLER_REVISION_KINDS):
+            needed += allow("list delete", "pods", "", scope or named.name)
+            needed += allow("list", "poddisruptionbudgets", "policy", scope or named.name)
         self.requirements = Requirements(permissions=tuple(needed))
         namespace = named.name if named.kind == "Namespace" else named.namespace
         self.disruption = Disruption(
@@ -139,11 +152,14 @@ class Patch(Fault):
             nodes=(named.name,) if named.kind == "Node" else (),
             uids=(self._uid,) if named.kind == "Pod" else (),
             reason=_names(self._changed_fields()),
+            paths=(named.path,),
+            fields=tuple(field for field in self._changed_fields() if field not in edit.SHARED_LISTS),
         )
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         Edit().save(self._file)
         arguments: dict[str, Any] = {"path": self._named.path, "uid": self._uid, "edit_file": str(self._file)}
+        arguments["accept_outage"] = self._accept_outage
         if self._adds_revision:
             arguments["revisions"] = list(revision_history.revisions(context.rest, self._before))
         return rollback(edit.undo, f"restore {victim}", context.cluster, arguments)
@@ -208,7 +224,13 @@ class Patch(Fault):
 
     def _lasts(self, context: ExperimentContext, victim: Victim) -> bool:
         current = context.rest.find(self._named.path, Manifest)
-        return current is None or self._is_patched(current)  # an autoscaler may remove a cordoned node
+        if current is None:
+            return True  # an autoscaler may remove a cordoned node
+        patches = [patch for patch in _applied.values() if patch._uid == self._uid]
+        for inner in reversed(patches[patches.index(self) + 1 :]):  # they may override this one until their rollback
+            if inner._file.stat().st_size:
+                current = Edit.between(inner._before, inner._after).undone(current)
+        return self._is_patched(current)
 
     @property
     def _uid(self) -> str:
@@ -238,8 +260,11 @@ class Patch(Fault):
             raise UnprovenError(f"the patch changes nothing in {name}, so it would prove nothing; check its values")
 
     def _apply(self, rest: Rest) -> None:
+        consumers = stale_pods.consumers(rest, self._before)
+        unready = stale_pods.unready_counts(rest, self._before) if consumers else {}
         self._dry_run(rest)
-        Edit.between(self._before, self._after).save(self._file)
+        replace(Edit.between(self._before, self._after), consumers=consumers, unready=unready).save(self._file)
+        _applied[self._file] = self
         try:
             self._after = edit.send(rest, self._named.path, self._before, self._patch)
         except RestError as error:
@@ -248,7 +273,7 @@ class Patch(Fault):
             raise
         finally:
             # The result can differ from the dry run, and the watchdog empties the file if this process is paused.
-            Edit.between(self._before, self._after).save(self._file)
+            replace(Edit.between(self._before, self._after), consumers=consumers, unready=unready).save(self._file)
 
     def _awaited(self, context: ExperimentContext) -> str:
         """Return what is missing for the patch to be in effect, or an empty string."""

@@ -7,9 +7,12 @@ from typing import Any
 
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT, Application
+from evenkeel.chaos.faults.changes import stale_pods
 from evenkeel.chaos.faults.pods import controller_revisions
 from evenkeel.chaos.faults.pods.revisions import kept_pods
 from evenkeel.chaos.faults.pods.rollback_progress import Replacement
+from evenkeel.chaos.safety.blast_radius import read_pods
+from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.merging import value_at
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, resource_path
@@ -32,7 +35,14 @@ def revisions(rest: Rest, workload: Manifest) -> dict[str, Manifest]:
     }
 
 
-def remove(rest: Rest, path: str, earlier: Collection[str], is_patched: Callable[[Manifest], bool]) -> None:
+def remove(
+    rest: Rest,
+    path: str,
+    earlier: Collection[str],
+    is_patched: Callable[[Manifest], bool],
+    *,
+    accept_outage: bool = False,
+) -> None:
     """Delete the patched revisions of the restored workload at `path`, except those with an `earlier` UID.
 
     A revision is deleted only when the controller has replaced its pods. `is_patched` gets an object with a
@@ -54,7 +64,7 @@ def remove(rest: Rest, path: str, earlier: Collection[str], is_patched: Callable
         ]
         if not any(value_at(each, (part, "replicas")) for each in patched for part in ("spec", "status")):
             if patched and workload["kind"] in CONTROLLER_REVISION_KINDS:
-                _await_replacement(rest, workload, patched)
+                _await_replacement(rest, workload, patched, accept_outage)
             for each in patched:
                 name, uid = each["metadata"]["name"], each["metadata"]["uid"]
                 if workload["kind"] in CONTROLLER_REVISION_KINDS:
@@ -66,20 +76,24 @@ def remove(rest: Rest, path: str, earlier: Collection[str], is_patched: Callable
     raise replacement.stalled(path)
 
 
-def _await_replacement(rest: Rest, workload: Manifest, patched: Collection[Manifest]) -> None:
-    """Wait for the pods of ControllerRevisions, except those that the update strategy would never replace."""
+def _await_replacement(rest: Rest, workload: Manifest, patched: Collection[Manifest], accept_outage: bool) -> None:
+    """Wait for the pods of ControllerRevisions, and delete those that the update strategy would never replace."""
     app = Application(workload["kind"], workload["metadata"]["namespace"], workload["metadata"]["name"])
-    if value_at(workload, ("spec", "updateStrategy", "type")) != "RollingUpdate":
-        return
     kept = kept_pods(application.workload(rest, app))
     # A DaemonSet labels its pods like their revision, and a StatefulSet with the revision's name.
     hashes = {value_at(each, ("metadata", "labels", HASH_LABEL)) or each["metadata"]["name"] for each in patched}
 
     def is_reverted(pod: Pod) -> bool:
         is_own = pod.controller is not None and (pod.controller.kind, pod.controller.name) == (app.kind, app.name)
-        return is_own and pod.labels.get(HASH_LABEL) in hashes and pod.name not in kept
+        return is_own and pod.labels.get(HASH_LABEL) in hashes
 
-    controller_revisions.await_replacement(rest, app, is_reverted)
+    if value_at(workload, ("spec", "updateStrategy", "type")) == "RollingUpdate":
+        controller_revisions.await_replacement(rest, app, lambda pod: is_reverted(pod) and pod.name not in kept)
+    uids = [pod.metadata.uid for pod in read_pods(rest, app.namespace) if is_reverted(pod)]
+    stale_pods.replace(rest, app.namespace, uids, {}, accept_outage=accept_outage)
+    # Below its partition, a StatefulSet recreates a pod from the last revision that all of its pods had.
+    if names := [pod.name for pod in read_pods(rest, app.namespace) if is_reverted(pod)]:
+        raise IncompleteRollbackError(f"{app} has recreated {', '.join(names)} with the patch; lower its partition")
 
 
 def _path(workload: Manifest, *names: str) -> str:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -31,17 +32,16 @@ from evenkeel.chaos.faults.files.footprint import (
     require_safe_deletion,
     selected_nodes,
 )
-from evenkeel.chaos.faults.nodes.eviction import cordon
+from evenkeel.chaos.faults.nodes.eviction import uncordon
 from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
-from evenkeel.kube import kubeconfig
+from evenkeel.kube import field_managers, kubeconfig
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
-from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.workload import Deployment
-from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.kube.rest import Rest, resource_path, retry_on_conflict
 
 FAULT_ID = "custom"
 PROOF_TIMEOUT_S = 3.0
@@ -59,6 +59,7 @@ class ScaledWorkload(msgspec.Struct, frozen=True):
     namespace: str
     name: str
     replicas: int = 0
+    scaled_to: int | None = None  # None if that is known only when the experiment runs
 
     @property
     def path(self) -> str:
@@ -107,6 +108,7 @@ class Custom(Fault):
 
     title = "run a Chaos Toolkit experiment"
     targets = {"file": "what the file says"}
+    restores_values = True
 
     def __init__(self, document: Mapping[str, Any], path: Path) -> None:
         self.id = FAULT_ID
@@ -172,7 +174,9 @@ class Custom(Fault):
                 if activities.variable_names([workload.namespace, workload.name]):
                     continue
                 replicas = context.rest.get(workload.path, Deployment).spec.replicas  # also of a StatefulSet
-                scaled.append(msgspec.structs.replace(workload, replicas=replicas or 0))
+                wanted = str(activity.arguments.get("replicas"))
+                scaled_to = int(wanted) if wanted.isdigit() else None
+                scaled.append(msgspec.structs.replace(workload, replicas=replicas or 0, scaled_to=scaled_to))
             elif activity.function in CORDON_ACTIONS:
                 selected = selected_nodes(context.rest, activity.arguments if is_bounded(activity) else {})
                 nodes |= {node.name for node in selected if not node.spec.unschedulable}
@@ -218,15 +222,17 @@ def roll_back_file(cluster: Cluster, pending: str, scaled: Sequence[Mapping[str,
 
 @rollback_action("restore-replicas-and-schedulability")
 def restore(cluster: Cluster, scaled: Sequence[Mapping[str, Any]], nodes: Sequence[str]) -> None:
-    """Restore the replica counts, and uncordon `nodes`. Deleted workloads are skipped."""
-    rest = Rest.for_cluster(cluster)
-    if nodes:
-        for node in rest.items("/api/v1/nodes", Node):
-            if node.spec.unschedulable and node.name in nodes:
-                cordon(rest, node.name, unschedulable=False)
+    """Restore the replica counts, and uncordon `nodes`, where they are still as Chaos Toolkit has left them."""
+    for node in nodes:
+        uncordon(cluster, node, manager=field_managers.PYTHON_CLIENT)
     for workload in msgspec.convert(scaled, list[ScaledWorkload]):
-        try:
-            rest.merge(workload.path, {"spec": {"replicas": workload.replicas}})
-        except RestError as error:
-            if error.status != 404:
-                raise
+        retry_on_conflict(partial(_scale_back, Rest.for_cluster(cluster), workload))
+
+
+def _scale_back(rest: Rest, workload: ScaledWorkload) -> None:
+    current = rest.find(workload.path, dict)
+    if current is None or workload.scaled_to not in (None, current["spec"]["replicas"]):
+        return
+    if not field_managers.is_set_by_others(current, ("spec", "replicas"), [field_managers.PYTHON_CLIENT]):
+        version = {"resourceVersion": current["metadata"].get("resourceVersion")}
+        rest.merge(workload.path, {"metadata": version, "spec": {"replicas": workload.replicas}})

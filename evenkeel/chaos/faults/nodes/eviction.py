@@ -13,12 +13,14 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.aim import MIRROR_POD_ANNOTATION
 from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.kube import field_managers
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.clusters.nodes.shells import pod as node_shell
-from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.merging import value_at
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import Rest, RestError, quote_name, resource_path
+from evenkeel.kube.rest import Rest, RestError, quote_name, resource_path, retry_on_conflict
 
+_CORDON = ("spec", "unschedulable")
 RETRY_INTERVAL_S = 0.5
 # The API server first decrements the budget's allowed disruptions and then deletes the pod. If the client disconnects
 # in between, the disruption stays reserved for two minutes, so this timeout is generous.
@@ -125,23 +127,22 @@ def _evict(rest: Rest, pod: Pod) -> None:
             raise
 
 
-def cordon(rest: Rest, node: str, unschedulable: bool) -> None:
-    """Mark a node as unschedulable, or as schedulable again.
-
-    Raises:
-        RestError: The node could not be patched.
-    """
-    rest.merge(f"/api/v1/nodes/{quote_name(node)}", {"spec": {"unschedulable": unschedulable or None}})
+def cordon(rest: Rest, node: str) -> None:
+    """Mark a node as unschedulable. Raises `RestError`."""
+    rest.merge(f"/api/v1/nodes/{quote_name(node)}", {"spec": {"unschedulable": True}})
 
 
 @rollback_action("uncordon-node")
-def uncordon(cluster: Cluster, node: str, provider_id: str = "") -> None:
-    """Uncordon the node. Does nothing if it was deleted, or if its machine is no longer `provider_id`."""
+def uncordon(cluster: Cluster, node: str, provider_id: str = "", manager: str = field_managers.EVENKEEL) -> None:
+    """Uncordon the node, unless it is gone, is no longer `provider_id`, or was cordoned by another field manager."""
     rest = Rest.for_cluster(cluster)
-    if provider_id and all(listed.spec.provider_id != provider_id for listed in rest.items("/api/v1/nodes", Node)):
-        return
-    try:
-        cordon(rest, node, unschedulable=False)
-    except RestError as error:
-        if error.status != 404:
-            raise
+
+    def compare_and_swap() -> None:
+        current = next((item for item in rest.items("/api/v1/nodes", dict) if item["metadata"]["name"] == node), None)
+        if current is None or provider_id not in ("", value_at(current, ("spec", "providerID"))):
+            return
+        if value_at(current, _CORDON) and not field_managers.is_set_by_others(current, _CORDON, [manager]):
+            version = {"resourceVersion": current["metadata"].get("resourceVersion")}
+            rest.merge(f"/api/v1/nodes/{quote_name(node)}", {"metadata": version, "spec": {"unschedulable": None}})
+
+    retry_on_conflict(compare_and_swap)

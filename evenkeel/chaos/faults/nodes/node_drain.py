@@ -124,7 +124,7 @@ class NodeDrain(Fault):
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """Cordon and drain the node, and return when it is empty. A blocked drain leaves that to its retries."""
-        cordon(context.rest, victim.node, unschedulable=True)
+        cordon(context.rest, victim.node)
         if victim.target != BLOCKED_TARGET:
             evict_all(context.rest, victim.node, DRAIN_TIMEOUT_S)
 

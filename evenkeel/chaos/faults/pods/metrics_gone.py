@@ -121,6 +121,7 @@ class MetricsGone(Fault):
     observers = (Poll(autoscaled.scaling_poller), Steps(autoscaler_steps))
     checks = (During(check_no_side_effects),)
     persistence = Persistence()
+    restores_values = True
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         if target == PROMETHEUS_TARGET:
@@ -182,7 +183,9 @@ def scale_back(cluster: Cluster, namespace: str, deployment: str, replicas: int,
     """
     rest = Rest.for_cluster(cluster)
     autoscaled.delete_workload(rest, workload)
-    _scale(rest, namespace, deployment, replicas)
+    for server in rest.items(resource_path("apps/v1/deployments", namespace), dict):
+        if server["metadata"]["name"] == deployment and server["spec"]["replicas"] == 0:  # else others have scaled it
+            _scale(rest, namespace, deployment, replicas, resourceVersion=server["metadata"]["resourceVersion"])
     problem = ""
     for _ in attempts(AVAILABLE_TIMEOUT_S, every_s=0.5):
         available = rest.get(METRICS_API_SERVICE_PATH, APIService).available
@@ -208,9 +211,9 @@ def _metrics_pod_uids(context: ExperimentContext, namespace: str) -> set[str]:
     return {pod.metadata.uid for pod in pods if matches(selector, pod.labels)}
 
 
-def _scale(rest: Rest, namespace: str, deployment: str, replicas: int) -> None:
+def _scale(rest: Rest, namespace: str, deployment: str, replicas: int, **preconditions: str) -> None:
     path = resource_path("apps/v1/deployments", namespace, deployment, "scale")
-    rest.merge(path, {"spec": {"replicas": replicas}})
+    rest.merge(path, {"metadata": preconditions, "spec": {"replicas": replicas}})
 
 
 def _prometheus_state(url: str) -> str:

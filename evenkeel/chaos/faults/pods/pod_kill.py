@@ -15,6 +15,7 @@ from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import Poller, pod_states
+from evenkeel.chaos.history.outside_changes import Scaling
 
 KILL_TARGET = "kill"
 
@@ -57,6 +58,7 @@ class PodKill(Fault):
     application_targets = tuple(targets)
     aims = (NamedPod, NamedWorkloads)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS, dry_run=pod_deletion.dry_run)
+    allowed_scaling = (Scaling.UP,)
     disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,))
     observers = (Poll(other_pods_poller), Steps(replacement_steps))
 

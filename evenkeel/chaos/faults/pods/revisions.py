@@ -6,7 +6,8 @@ An annotation in the pod template creates the new revision and identifies its po
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from copy import deepcopy
 from typing import Any
 
 import msgspec
@@ -19,10 +20,11 @@ from evenkeel.chaos.faults.pods import controller_revisions
 from evenkeel.chaos.faults.pods.rollback_progress import Replacement
 from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.chaos.safety.rollback import IncompleteRollbackError, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.merging import undone, value_at
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, StatefulSet
-from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path
+from evenkeel.kube.rest import TIMEOUT_S, Rest, resource_path, retry_on_conflict
 from evenkeel.kube.snapshot.views.rollout import (
     RolloutBounds,
     daemonset_bounds,
@@ -38,10 +40,14 @@ POLL_S = 0.25  # for each workload
 CLOSED_PORT = 1  # with a readiness probe on this port, pods run and never become Ready
 JSON_PATCH = "application/json-patch+json"
 
-_ANNOTATIONS_PATH = "/spec/template/metadata/annotations"
-_TAG_PATH = f"{_ANNOTATIONS_PATH}/{TAG_ANNOTATION.replace('/', '~1')}"
+_FAILING_PROBE = {
+    "tcpSocket": {"port": CLOSED_PORT},
+    **dict.fromkeys(("periodSeconds", "timeoutSeconds", "successThreshold", "failureThreshold"), 1),
+}
 
-Patch = list[dict[str, Any]]
+Template = dict[str, Any]
+Probes = Mapping[str, Any]
+"""The readiness probes that a bad revision replaces, by the name of their container; None if it has none."""
 
 
 class RolloutState(msgspec.Struct, frozen=True, kw_only=True):
@@ -55,6 +61,7 @@ class RolloutState(msgspec.Struct, frozen=True, kw_only=True):
     total: int  # the pods that count against maxSurge
     missing: int = 0  # replicas without a pod: a StatefulSet creates one only when its predecessor is gone
     kept: int = 0  # replicas that a partition keeps on the old revision
+    bounds: RolloutBounds | None = None  # they change when the workload is scaled
 
     @property
     def ready(self) -> int:
@@ -62,29 +69,34 @@ class RolloutState(msgspec.Struct, frozen=True, kw_only=True):
         return self.old_ready + self.new_ready
 
 
-def revision_and_revert_patches(template: Mapping[str, Any], tag: str, *, never_ready: bool) -> tuple[Patch, Patch]:
-    """Return the JSON patches that turn a pod template into the test revision, and that revert it.
+def readiness_probes(template: Template) -> Probes:
+    """Return what the rollback of a bad revision needs. The rest of a template may hold secrets."""
+    return {container["name"]: container.get("readinessProbe") for container in template["spec"]["containers"]}
 
-    They contain only the differences, because the rest of a template may hold secrets and the second is journaled.
-    """
-    annotations = (template.get("metadata") or {}).get("annotations")
-    forward: Patch = [{"op": "add", "path": _ANNOTATIONS_PATH, "value": {TAG_ANNOTATION: tag}}]
-    if annotations:
-        forward = [
-            {"op": "test", "path": _ANNOTATIONS_PATH, "value": annotations},
-            {"op": "add", "path": _TAG_PATH, "value": tag},
-        ]
-    revert: Patch = [{"op": "test", "path": _TAG_PATH, "value": tag}]
-    for index, container in enumerate(template["spec"]["containers"] if never_ready else ()):
-        path = f"/spec/template/spec/containers/{index}/readinessProbe"
-        probe = {"tcpSocket": {"port": CLOSED_PORT}, "periodSeconds": 1, "failureThreshold": 1}
-        forward.append({"op": "add", "path": path, "value": probe})
-        if original := container.get("readinessProbe"):
-            revert.append({"op": "replace", "path": path, "value": original})
-        else:
-            revert.append({"op": "remove", "path": path})
-    revert.append({"op": "remove", "path": _TAG_PATH if annotations else _ANNOTATIONS_PATH})
-    return forward, revert
+
+def with_test_revision(template: Template, tag: str, probes: Probes) -> Template:
+    """Return the template with the tag, and with a failing probe in place of each of `probes`."""
+    template = deepcopy(template)
+    template.setdefault("metadata", {}).setdefault("annotations", {})[TAG_ANNOTATION] = tag
+    for container in template["spec"]["containers"]:
+        if container["name"] in probes:
+            container["readinessProbe"] = dict(_FAILING_PROBE)
+    return template
+
+
+def without_test_revision(template: Template, tag: str, probes: Probes) -> Template:
+    """Return the template without what is left of `with_test_revision`, and with all that others have changed."""
+    template = deepcopy(template)
+    if value_at(template, ("metadata", "annotations", TAG_ANNOTATION)) == tag:
+        del template["metadata"]["annotations"][TAG_ANNOTATION]
+        if not template["metadata"]["annotations"]:
+            del template["metadata"]["annotations"]
+    for container in template["spec"]["containers"]:
+        if container["name"] in probes and value_at(container, ("readinessProbe", "tcpSocket", "port")) == CLOSED_PORT:
+            failing = container.pop("readinessProbe")
+            if original := probes[container["name"]]:
+                container["readinessProbe"] = undone(original, _FAILING_PROBE, failing)
+    return template
 
 
 def rollout_bounds(workload: Workload) -> RolloutBounds:
@@ -122,13 +134,23 @@ def read_template(rest: Rest, app: Application) -> dict[str, Any]:
     return dict(rest.get(api_path(app), dict)["spec"]["template"])
 
 
-def apply_patch(rest: Rest, app: Application, patch: Patch) -> None:
-    """Apply a JSON patch to a workload atomically.
+def change_template(rest: Rest, app: Application, change: Callable[[Template], Template]) -> None:
+    """Apply `change` to the workload's current template, unless it is gone. Raises `RestError`."""
 
-    Raises:
-        RestError: The patch failed. The status is 422 if one of its `test` operations failed.
-    """
-    rest.request("PATCH", api_path(app), body=patch, content_type=JSON_PATCH)
+    def compare_and_swap() -> None:
+        workload = rest.find(api_path(app), dict)
+        if workload and (template := change(workload["spec"]["template"])) != workload["spec"]["template"]:
+            patch = [
+                {
+                    "op": "replace",
+                    "path": "/metadata/resourceVersion",
+                    "value": workload["metadata"]["resourceVersion"],
+                },
+                {"op": "replace", "path": "/spec/template", "value": template},
+            ]
+            rest.request("PATCH", api_path(app), body=patch, content_type=JSON_PATCH)
+
+    retry_on_conflict(compare_and_swap)
 
 
 def tagged_replica_sets(rest: Rest, namespace: str, tag: str) -> list[ReplicaSet]:
@@ -181,6 +203,7 @@ def read_state(context: ExperimentContext) -> RolloutState:
         total=pods_counted_for_surge(Counter(revision_of(pod.labels) for pod in pods), desired),
         missing=max(0, desired_replicas(workload) - len(pods)),
         kept=len(kept_pods(workload)),
+        bounds=rollout_bounds(workload),
     )
 
 
@@ -188,6 +211,22 @@ def rollout_states(observation: Observation) -> list[tuple[float, RolloutState]]
     """Return `(time, state)` for each change of the rollout since the injection."""
     changes = observation.changes_to(f"revisions/{observation.context.app_name}")
     return [(change.at, change.new) for change in changes if change.new is not None]
+
+
+def widest_bounds(observation: Observation) -> RolloutBounds:
+    """Return bounds that allow for each number of replicas that the workload has had. Raises `RestError`."""
+    subject = f"revisions/{observation.context.app_name}"
+    states = [
+        state for change in observation.changes if change.subject == subject for state in (change.old, change.new)
+    ]
+    seen = [state.bounds for state in states if state and state.bounds]
+    seen = seen or [rollout_bounds(observation.context.workload())]
+    replicas = seen[0].replicas
+    return RolloutBounds(
+        replicas=replicas,
+        unavailable=replicas - min(bounds.replicas - bounds.unavailable for bounds in seen),
+        surge=max(bounds.replicas + bounds.surge for bounds in seen) - replicas,
+    )
 
 
 def check_within_bounds(states: Sequence[tuple[float, RolloutState]], bounds: RolloutBounds) -> Check:
@@ -225,18 +264,18 @@ def check_no_traffic(observation: Observation) -> Check:
 
 @rollback_action("restore-deployment")
 def restore_deployment(
-    cluster: Cluster, namespace: str, deployment: str, tag: str, revert: Patch, kind: str = DEPLOYMENT
+    cluster: Cluster, namespace: str, deployment: str, tag: str, probes: Probes, kind: str = DEPLOYMENT
 ) -> None:
     """Revert the pod template, and delete the test revision so that `kubectl rollout undo` never returns to it.
 
-    A template that someone else has replaced meanwhile is kept. The revision is deleted only once it has no pods.
+    What others have changed meanwhile is kept. The revision is deleted only once it has no pods.
 
     Raises:
         RollbackError: The revision's pods are not replaced in time.
     """
     rest = Rest.for_cluster(cluster)
     app = Application(kind, namespace, deployment)
-    revert_template(rest, app, revert)
+    revert_template(rest, app, tag, probes)
     if kind in CONTROLLER_REVISION_KINDS:
         controller_revisions.remove(rest, app, tag)
         return
@@ -250,6 +289,11 @@ def restore_deployment(
             if not replica_set.spec.replicas and not replica_set.status.replicas:
                 path = resource_path("apps/v1/replicasets", namespace, replica_set.name)
                 rest.delete_by_uid(path, replica_set.metadata.uid)
+        current = rest.find(api_path(app), Deployment) if kind == DEPLOYMENT else None
+        if current and current.spec.paused and any(replica_set.spec.replicas for replica_set in remaining):
+            raise IncompleteRollbackError(f"somebody has paused {app}; it keeps pods of the test until it is resumed")
+    if current and not probes and any(old.spec.template.spec != current.spec.template.spec for old in remaining):
+        raise IncompleteRollbackError(f"a newer release of {app} is stuck; pods of the test serve until it is fixed")
     raise replacement.stalled(str(app))
 
 
@@ -264,14 +308,6 @@ def restore_deployments(cluster: Cluster, namespace: str, deployments: Sequence[
     )
 
 
-def revert_template(rest: Rest, app: Application, revert: Patch) -> None:
-    """Apply the `revert` patch, unless the workload is gone or no longer has the test revision.
-
-    Raises:
-        RestError: The patch failed for another reason.
-    """
-    try:
-        apply_patch(rest, app, revert)
-    except RestError as error:
-        if error.status not in (404, 422):
-            raise
+def revert_template(rest: Rest, app: Application, tag: str, probes: Probes) -> None:
+    """Remove the test revision from the workload's template. Raises `RestError`."""
+    change_template(rest, app, lambda template: without_test_revision(template, tag, probes))

@@ -28,6 +28,7 @@ from evenkeel.chaos.faults.pods.revisions import RolloutState
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import ENDPOINTS
+from evenkeel.chaos.history.outside_changes import Scaling
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow
@@ -44,6 +45,8 @@ FIRST_POD_TIMEOUT_S = 60.0
 ROLLBACK_DELAY_S = 3.0  # stands for the time that an operator needs to notice the bad revision
 
 _Found = TypeVar("_Found", Step, Check)
+_TAG_FIELD = ("spec", "template", "metadata", "annotations", revisions.TAG_ANNOTATION)
+_CONTAINERS_FIELD = ("spec", "template", "spec", "containers")
 _REVISION_KEYS = ("deployment.kubernetes.io/revision", "rollout.argoproj.io/revision")
 _COMPLETION_TEXTS = {
     GOOD_REVISION_TARGET: "every replica is of the new revision and Ready",
@@ -151,7 +154,7 @@ def rollout_steps(observation: Observation) -> list[Step]:
 def check_rollout(observation: Observation) -> list[Check]:
     """Check that the rollout stayed within its strategy, and that a bad revision stalled and got no traffic."""
     states = revisions.rollout_states(observation)
-    bounds = revisions.rollout_bounds(observation.context.workload())
+    bounds = revisions.widest_bounds(observation)
     results = [revisions.check_within_bounds(states, bounds)]
     if observation.victim.target != GOOD_REVISION_TARGET:
         results += [revisions.check_rollout_stalls(states, bounds), revisions.check_no_traffic(observation)]
@@ -175,6 +178,8 @@ class RollingUpdate(Fault):
     application_targets = tuple(targets)
     aims = (NamedWorkloads,)
     is_gradual = True
+    restores_values = True
+    allowed_scaling = (Scaling.UP, Scaling.DOWN)
     requirements = Requirements(
         dry_run=dry_run,
         permissions=(
@@ -204,6 +209,8 @@ class RollingUpdate(Fault):
             reason=f"{self.targets[target]}{after}",
             target=target,
             tag=f"{target}-{secrets.token_hex(4)}",
+            paths=tuple(map(application.api_path, apps)),
+            fields=(_TAG_FIELD,) if target == GOOD_REVISION_TARGET else (_TAG_FIELD, _CONTAINERS_FIELD),
         )
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
@@ -226,12 +233,12 @@ class RollingUpdate(Fault):
 
 def _roll_out(context: ExperimentContext, victim: Victim) -> None:
     app = context.applications[0]
-    forward, revert = patches(context, victim)
-    revisions.apply_patch(context.rest, app, forward)
+    probes = _replaced_probes(context, victim)
+    revisions.change_template(context.rest, app, lambda old: revisions.with_test_revision(old, victim.tag, probes))
     if victim.target == ROLLBACK_TARGET:
         _wait_for_first_pod(context)
         time.sleep(ROLLBACK_DELAY_S)
-        revisions.revert_template(context.rest, app, revert)
+        revisions.revert_template(context.rest, app, victim.tag, probes)
         if app.kind == application.STATEFUL_SET:
             controller_revisions.replace_pods(context.rest, app, victim.tag)
 
@@ -250,15 +257,13 @@ def _revision_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
 def restore_arguments(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
     """Return the arguments of `restore_deployment` for the victim, except for its namespace."""
     kind = context.applications[0].kind
-    return {"kind": kind, "deployment": victim.name, "tag": victim.tag, "revert": patches(context, victim)[1]}
+    return {"kind": kind, "deployment": victim.name, "tag": victim.tag, "probes": _replaced_probes(context, victim)}
 
 
-def patches(context: ExperimentContext, victim: Victim) -> tuple[revisions.Patch, revisions.Patch]:
-    """Return the JSON patches that create the victim's test revision, and that revert it."""
-    template = revisions.read_template(context.rest, context.applications[0])
-    return revisions.revision_and_revert_patches(
-        template, victim.tag, never_ready=victim.target != GOOD_REVISION_TARGET
-    )
+def _replaced_probes(context: ExperimentContext, victim: Victim) -> revisions.Probes:
+    if victim.target == GOOD_REVISION_TARGET:
+        return {}
+    return revisions.readiness_probes(revisions.read_template(context.rest, context.applications[0]))
 
 
 def _completion_times(target: str, states: Sequence[tuple[float, RolloutState]]) -> tuple[float | None, float | None]:

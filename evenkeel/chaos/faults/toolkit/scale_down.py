@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from evenkeel.chaos.context.application import DEPLOYMENT, STATEFUL_SET, api_path
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.faults.changes.edit import Manifest
@@ -71,16 +73,18 @@ class ScaleDown(Fault):
     persistence = Persistence(
         lambda context, victim: desired_replicas(context.workload()) < victim.scaled_from, keeps_disrupting=False
     )
+    restores_values = True
     toolkit_action = _ACTIONS[DEPLOYMENT]
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         app = context.applications[0]
         reason = f"one of {len(app_pods.ready_pods(context))} Ready pods"
         replicas = desired_replicas(context.workload())
-        return shipped.tagged(Victim(app.kind, app.name, app.namespace, reason=reason, scaled_from=replicas))
+        victim = Victim(app.kind, app.name, app.namespace, reason=reason, scaled_from=replicas)
+        return shipped.tagged(replace(victim, paths=(api_path(app),), fields=(("spec", "replicas"),)))
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        replicas = desired_replicas(context.workload()) - 1
+        replicas = victim.scaled_from - 1
         shipped.start(self, context, victim, _ACTIONS[victim.kind], app_name=victim.name, app_replicas=replicas)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
@@ -96,5 +100,8 @@ class ScaleDown(Fault):
         return has_ended and all(after[key] < before[key] for key in ("replicas", "pods"))
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
-        before = ScaledWorkload(f"{victim.kind.lower()}s", victim.namespace, victim.name, victim.scaled_from)
+        replicas = desired_replicas(context.workload())
+        before = ScaledWorkload(
+            f"{victim.kind.lower()}s", victim.namespace, victim.name, replicas, victim.scaled_from - 1
+        )
         return shipped.undo(context, victim, scaled=[before])

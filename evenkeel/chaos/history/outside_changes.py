@@ -1,0 +1,190 @@
+"""Notices what autoscalers, GitOps controllers and people change in the objects of a fault."""
+
+from __future__ import annotations
+
+import logging
+import threading
+import time
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import contextmanager
+from enum import Enum, auto
+from itertools import takewhile
+from math import inf
+from typing import Any
+
+import msgspec
+
+from evenkeel.kube import field_managers
+from evenkeel.kube.merging import changed_paths, value_at
+from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError
+
+logger = logging.getLogger("evenkeel.observer")
+
+Manifest = dict[str, Any]
+Field = tuple[str, ...]
+
+POLL_S = 0.5  # for each object
+SPEC = ("spec",)
+REPLICAS = ("spec", "replicas")
+_UID = ("metadata", "uid")
+
+
+class Scaling(Enum):
+    """A change of replicas that leaves a service its redundancy."""
+
+    UP = auto()
+    DOWN = auto()  # of a Deployment, by an autoscaler, and to no fewer than two
+
+
+class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
+    """A field that somebody else has changed. It has no values but those of replicas, since any may be a secret."""
+
+    subject: str  # "Deployment shop/web"
+    field: Field
+    managers: tuple[str, ...] = ()  # Kubernetes does not record who removes a field
+    replicas: tuple[int, int] | None = None
+    is_operated: bool = False  # the object has a controller of its own, which may just react to the fault
+    path: str = ""
+    after: float = -inf  # it happened between these monotonic times
+    before: float = inf
+
+    def __str__(self) -> str:
+        if self.field == _UID:
+            return f"somebody deleted {self.subject}"
+        who = f"field manager {', '.join(self.managers)}" if self.managers else "somebody"
+        counts = f" from {self.replicas[0]} to {self.replicas[1]}" if self.replicas else ""
+        return f"{who} changed {'.'.join(self.field)} of {self.subject}{counts}"
+
+    @property
+    def is_autoscaling(self) -> bool:
+        """Whether a HorizontalPodAutoscaler or KEDA made it."""
+        return self.field == REPLICAS and not field_managers.AUTOSCALERS.isdisjoint(self.managers)
+
+    @property
+    def scaling(self) -> Scaling | None:
+        """Its kind of scaling, or None for any other change."""
+        old, new = self.replicas or (0, 0)
+        if new > old:
+            return Scaling.UP
+        return Scaling.DOWN if new >= 2 and self.is_autoscaling and self.subject.startswith("Deployment ") else None
+
+
+def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_writing: bool) -> list[OutsideChange]:
+    """Return what others have changed within the `watched` fields, from one reading of an object to the next.
+
+    If Evenkeel `was_writing` in between, a change that no field manager accounts for is its own.
+    """
+    managed = field_managers.entries(new)
+    earlier = {_write(entry) for entry in field_managers.entries(old)}
+    written = [entry for entry in managed if _write(entry) not in earlier]
+    own = {field_managers.EVENKEEL, *([field_managers.PYTHON_CLIENT] if was_writing else [])}
+    differing = [
+        tuple(map(str, takewhile(lambda step: isinstance(step, str), path)))
+        for field in watched
+        for path in changed_paths(value_at(old, field), value_at(new, field), field)
+    ]
+    # Self-healing can revert a fault before the next reading. Only the time of its write shows that.
+    reverted = [field for field in watched if was_writing and field != SPEC and field_managers.owners(written, field)]
+    changes = []
+    for field in dict.fromkeys([*differing, *reverted]):
+        values = value_at(old, field), value_at(new, field)
+        # The times have whole seconds, so a second write may not show in them.
+        managers = field_managers.owners(written, field) & (owners := field_managers.owners(managed, field))
+        if not managers and not isinstance(values[1], list | None):
+            managers = owners
+        is_scaled_to_zero = field == REPLICAS and values[1] == 0 and bool(managed)  # /scale records no manager then
+        if managers - own or (not managers and field in differing and (is_scaled_to_zero or not was_writing)):
+            is_scaled = field == REPLICAS and field in differing and None not in values
+            changes.append(
+                OutsideChange(
+                    subject=_subject(new),
+                    field=field,
+                    managers=tuple(sorted((managers or {entry.get("manager", "") for entry in written}) - own)),
+                    replicas=values if is_scaled else None,
+                    is_operated=any(owner.get("controller") for owner in new["metadata"].get("ownerReferences", ())),
+                )
+            )
+    return changes
+
+
+def _write(entry: field_managers.Entry) -> tuple[Any, ...]:
+    return tuple(map(entry.get, ("manager", "operation", "subresource", "time")))
+
+
+def _subject(manifest: Manifest) -> str:
+    metadata = manifest["metadata"]
+    return f"{manifest.get('kind', '')} {'/'.join(filter(None, map(metadata.get, ('namespace', 'name'))))}"
+
+
+class OwnWrites:
+    """Remembers when the blocks on one cluster have last injected or rolled back a fault."""
+
+    def __init__(self) -> None:
+        self.until = -inf
+
+    @contextmanager
+    def writing(self) -> Iterator[None]:
+        """Enclose an injection or a rollback."""
+        self.until = inf
+        try:
+            yield
+        finally:
+            self.until = time.monotonic()
+
+
+class ChangeWatcher:
+    """Reads objects in a thread until `stop`, and passes each change by others to `record`."""
+
+    def __init__(self, rest: Rest, own_writes: OwnWrites, record: Callable[[OutsideChange], None]) -> None:
+        self._rest = rest
+        self._own_writes = own_writes
+        self._record = record
+        self._watched: dict[str, list[Field]] = {}
+        self._latest: dict[str, tuple[float, Manifest]] = {}
+        self._lock = threading.RLock()
+        self._stopped = threading.Event()
+
+    def watch(self, fields: Mapping[str, Collection[Field]]) -> None:
+        """Watch these fields too, by the API path of their object."""
+        with self._lock:
+            if fields and not self._watched:
+                threading.Thread(target=self._keep_reading, name="outside-changes", daemon=True).start()
+            for path, added in fields.items():
+                self._watched.setdefault(path, []).extend(added)
+            self.read()
+
+    def read(self) -> None:
+        """Read the objects now. What a failed request misses shows in the next reading."""
+        with self._lock:
+            for path in self._watched:
+                try:
+                    self._read(path)
+                except RestError as error:
+                    logger.debug("%s was not read: %s", path, error)
+                    if not error.status:
+                        return  # the others would time out too
+
+    def stop(self) -> None:
+        """Read the objects for the last time."""
+        self._stopped.set()
+        with self._lock:
+            self.read()
+            self._watched.clear()
+
+    def _keep_reading(self) -> None:
+        while not self._stopped.wait(POLL_S * max(1, len(self._watched))):
+            self.read()
+
+    def _read(self, path: str) -> None:
+        began = time.monotonic()
+        new = self._rest.find(path, Manifest, timeout_s=POLL_TIMEOUT_S)
+        after, old = self._latest.pop(path, (began, {}))
+        if new:
+            self._latest[path] = began, new
+        changes = []
+        if old and SPEC in self._watched[path] and value_at(new, _UID) != value_at(old, _UID):
+            changes = [OutsideChange(subject=_subject(old), field=_UID)]
+        elif old and new:
+            changes = between(old, new, self._watched[path], was_writing=self._own_writes.until >= after)
+        for change in changes:
+            self._record(msgspec.structs.replace(change, path=path, after=after, before=time.monotonic()))
