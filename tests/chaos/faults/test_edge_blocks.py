@@ -120,3 +120,17 @@ def test_an_observed_address_may_have_changed_too(
 def test_another_server_on_the_same_port_is_no_escape(chaos: Chaos, reaches: Reaches, edge: str, other: str) -> None:
     with chaos.fault("dependency-block", edges=[edge]):
         assert (reaches(EXTERNAL), reaches(other)) == (False, True)
+
+
+def test_an_inner_fault_has_effects_for_as_long_as_its_pods_are_unready(
+    api: FakeApi, chaos: Chaos, reaches: Reaches
+) -> None:
+    [ready] = api.objects[f"{PODS}/web-0"]["status"]["conditions"]
+    with chaos.fault("dependency-delay", edges=[TO_SERVICE]) as outer:
+        reaches(CLUSTER_IP)
+        with chaos.fault("dependency-block", edges=[TO_ADDRESS]) as inner:
+            assert not reaches(EXTERNAL)
+            ready["status"] = "False"
+        recovered = time.monotonic()
+        ready["status"] = "True"
+    assert recovered < inner.times.effects_ended < outer.times.rollback_started
