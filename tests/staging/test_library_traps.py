@@ -66,7 +66,9 @@ def shop(staging_cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> 
 @pytest.fixture
 def settings(shop: Shop) -> Iterator[Settings]:
     eventually(lambda: shop.reaches("store") and shop.reaches("cache"), within_s=60)
-    settings = runner.settings_for(shop.staging.cluster, allow_disruption=True, accept_outage=True)
+    settings = runner.settings_for(
+        shop.staging.cluster, allow_disruption=True, accept_outage=True, context_named_by_user=True
+    )
     yield settings
     runner.clean_up(settings)
 
