@@ -17,6 +17,7 @@ from evenkeel.base.result.plan import Omission, Stage
 from evenkeel.chaos.experiment import role
 from evenkeel.cli import cluster
 from tests.lab import team
+from tests.lab.test_disruptor_on_the_lab import BINDING
 from tests.lab.waiting import wait
 from tests.staging.applications import service
 from tests.staging.namespace import Staging
@@ -111,6 +112,16 @@ def test_the_role_that_edit_is_told_to_ask_for_allows_every_request(shop: Stagin
     done = shop.prove(f"-n{shop.name}", "--scenario=dependency", *CONSENT, policy={"nodes": {"shell": "pod"}})
     assert forbidden(request_log) == set()
     assert {test.subject.stage for test in done.run.plan.tested} == set(Stage), done.output
+
+
+def test_the_shipped_roles_allow_every_request_of_a_single_fault(shop: Staging, request_log: Path) -> None:
+    web = f"{shop.name}/web"
+    use_printed_role(shop, "")  # the auditor's
+    use_printed_role(shop, f"--fault api --app {web}")
+    shop.apply(BINDING, cluster_wide=True)
+    done = shop.prove("--fault=pod-kill", f"--app={web}", *CONSENT, policy={"probes": {web: [{"path": "/orders"}]}})
+    assert forbidden(request_log) == set()
+    assert done.code == 0, done.output
 
 
 def test_a_teams_own_tests_need_only_edit(shop: Staging) -> None:

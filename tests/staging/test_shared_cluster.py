@@ -68,6 +68,18 @@ def test_a_service_is_tested_beside_one_with_a_pending_pod(staging: Staging) -> 
     assert staging.pod_uids("half") == before
 
 
+def test_a_colleagues_crashing_release_is_neither_awaited_nor_restarted(staging: Staging) -> None:
+    staging.deploy(*service("web"), *service("other", replicas=1))  # whose only pod no fault may kill
+    staging.use_role()
+    crashing = service("other", replicas=1)
+    pod_spec(crashing)["containers"][0]["command"] = ["/bin/false"]
+    before = staging.pod_uids("other")
+    policy = {"accept_untested": [f"{staging.name}/other"]}
+    done = staging.prove(f"-n{staging.name}", *KILL, policy=policy, meanwhile=lambda: staging.apply(*crashing))
+    assert (done.code, measured(done)) == (0, {("web", Scenario.POD)}), done.output
+    assert staging.pod_uids("other") > before
+
+
 def test_an_unrelated_cordon_neither_fails_nor_stops_a_fault(staging: Staging) -> None:
     staging.deploy(*service("web", calls="api"), *service("api", replicas=1))
     node = next(node.name for node in staging.cluster.nodes() if node.role == "control-plane")
