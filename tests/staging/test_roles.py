@@ -14,7 +14,6 @@ import yaml
 from typer.testing import CliRunner
 
 from evenkeel.base.result.plan import Omission, Stage
-from evenkeel.chaos.experiment import role
 from evenkeel.cli import cluster
 from tests.lab import team
 from tests.lab.test_disruptor_on_the_lab import BINDING
@@ -76,10 +75,12 @@ def use_printed_role(staging: Staging, options: str) -> None:
     )
     staging.cleanup.callback(staging.kubectl, "delete", "--namespace=", "--ignore-not-found", manifest=manifest)
     staging.kubectl("apply", "--namespace=", manifest=manifest)
-    [namespace] = [item["metadata"]["namespace"] for item in objects if item["kind"] == "ServiceAccount"]
+    [account] = [item["metadata"] for item in objects if item["kind"] == "ServiceAccount"]
     assert staging.team_kubeconfig is not None
     config = json.loads(staging.team_kubeconfig.read_text())
-    config["users"][0]["user"]["token"] = staging.kubectl("create", "token", f"-n{namespace}", role.NAME).strip()
+    config["users"][0]["user"]["token"] = staging.kubectl(
+        "create", "token", "-n", account["namespace"], account["name"]
+    ).strip()
     staging.team_kubeconfig.write_text(json.dumps(config))
 
 

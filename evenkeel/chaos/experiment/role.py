@@ -32,10 +32,13 @@ NAME = "evenkeel-disruptor"
 TEMPLATE = Path(__file__).with_suffix(".yaml.j2")
 PLAN_PERMISSIONS = (
     *allow("watch", "pods", "", APP_NAMESPACE),
-    *allow("list", "events", "", APP_NAMESPACE),
-    *allow("get patch", "services", "", APP_NAMESPACE),
+    *allow("list", "events", "", APP_NAMESPACE),  # they say why a container restarted
+    *allow("get patch", "services", "", APP_NAMESPACE),  # to start a caller without its dependency
+    *allow("list", "leases", "coordination.k8s.io", APP_NAMESPACE),  # to kill a leader, and not a standby
+    *allow("list", "roles", "rbac.authorization.k8s.io", APP_NAMESPACE),  # the role `view` lacks these two
+    *allow("list", "rolebindings", "rbac.authorization.k8s.io", APP_NAMESPACE),
 )
-"""What `prove -n` needs beyond its faults: to follow pods, to see why they restart, and to take a dependency away."""
+"""The permissions that `prove -n` needs in addition to those of its faults."""
 
 
 def api_only_faults() -> list[Fault]:

@@ -230,14 +230,16 @@ class PlanRun:
 
     def _changed_by_others(self) -> set[str]:
         """Return the services whose unready pods have all appeared while no fault was disturbing them."""
-        suspects = {
-            name
-            for pod in self._traffic.pods()
-            if not pod.is_ready and pod.deleted == inf
-            for name in pod.services
-            if pod.created <= self._disturbed_until.get(name, -inf) and (pod.ready or name in self._disturbed_until)
-        }
-        return self._traffic.unready() - suspects - self._repairer.restarted
+        maybe_damaged = set(self._repairer.restarted)
+        for pod in self._traffic.pods():
+            if pod.is_ready or pod.deleted < inf:
+                continue
+            for name in pod.services:
+                was_hit = name in self._disturbed_until and pod.created <= self._disturbed_until[name]
+                has_broken_down = pod.created == -inf and bool(pod.ready)  # perhaps through an unknown dependency
+                if was_hit or has_broken_down:
+                    maybe_damaged.add(name)
+        return self._traffic.unready() - maybe_damaged
 
     def _set_aside_degraded(self, names: Collection[str]) -> None:
         """Stop testing, awaiting and restarting those of the services that are degraded."""

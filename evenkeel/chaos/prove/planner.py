@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from math import inf
 
+from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Subject, Tested, Untested
 from evenkeel.chaos.prove import durations, grouping, services
 from evenkeel.chaos.prove.model import Aim, Application, Kind, Plan, PlannedFault
@@ -70,6 +71,10 @@ def _options(
     untested = []
     refused = constraints.refused
     for subject in subjects:
+        if subject.kind is Scenario.ZONE and not application.zones and Scenario.NODE in constraints.unavailable:
+            # An account that may not read the nodes knows no zone, for the same reason that it can't stop a node.
+            untested.append(Untested(subject, Omission.NOT_APPLICABLE, constraints.unavailable[Scenario.NODE]))
+            continue
         try:
             targets = targets_for(application, subject)
         except UnsupportedError as error:
