@@ -73,9 +73,10 @@ class Persistence:
     keeps_disrupting: bool = True
     """False if the outage comes with the injection, as a drain's evictions do, and what stays in place is harmless."""
     escapes: Callable[[ExperimentContext, Victim], EscapeWatch] | None = None
-    why_no_effect: Callable[[Victim, Evidence], str] | None = None
+    why_no_effect: Callable[[Victim, Evidence, bool], str] | None = None
     """A function for a fault whose effect needs traffic, which may come only within its block. If it still returns a
-    reason before the rollback, the fault is not proven."""
+    reason before the rollback, the fault is not proven. The last argument is true if a test's own assertions judge the
+    fault, and so rely on every part of it."""
 
 
 class Fault(ABC):

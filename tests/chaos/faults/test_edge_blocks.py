@@ -65,10 +65,12 @@ def test_nested_faults_begin_without_traffic_and_end_separately(chaos: Chaos, re
     assert reaches(CLUSTER_IP)
 
 
-def test_a_fault_that_hits_no_packet_is_not_proven(chaos: Chaos, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_fault_that_misses_one_of_its_dependencies_is_not_proven(
+    chaos: Chaos, reaches: Reaches, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(DependencyBlock, "timing", replace(DependencyBlock.timing, verify_timeout_s=0.5))
-    with pytest.raises(Failed, match="not proven"), chaos.fault("dependency-block", edges=[TO_SERVICE]):
-        pass
+    with pytest.raises(Failed, match="not proven"), chaos.fault("dependency-block", edges=[TO_SERVICE, TO_NAME]):
+        assert not reaches(CLUSTER_IP)
 
 
 def test_a_caller_that_starts_and_ends_within_the_block_is_noticed(api: FakeApi, chaos: Chaos) -> None:

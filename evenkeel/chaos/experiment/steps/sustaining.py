@@ -112,7 +112,7 @@ class Sustainer:
             if self._is_over():
                 return ""
             run.injection.after = evidence
-            if not (reason := fault.persistence.why_no_effect(run.victim, evidence)):
+            if not (reason := fault.persistence.why_no_effect(run.victim, evidence, run.has_test_code)):
                 return ""
             if run.clock.now() >= deadline or self._closed.wait(POLL_S):
                 run.times.proven = NEVER

@@ -10,7 +10,7 @@ from functools import partial
 
 from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT
-from evenkeel.chaos.context.edges import EDGE_FORMAT, ResolvedEdge
+from evenkeel.chaos.context.edges import EDGE_FORMAT, Address, ResolvedEdge
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Persistence, Timing
@@ -58,11 +58,23 @@ def read_states(context: ExperimentContext, victim: Victim) -> dict[str, PodStat
     return states
 
 
-def why_no_effect(victim: Victim, after: Evidence) -> str:
-    """Return a reason unless any edge was hit. The outcome of one that was not is unknown."""
-    if any(after[evidence_name(edge)] for edge in victim.edges):
+def why_no_effect(victim: Victim, after: Evidence, is_judged_whole: bool) -> str:
+    """Return a reason unless each dependency was hit. Where each edge gets an outcome of its own, one is enough."""
+    hit = {_call_of(edge) for edge in victim.edges if after[evidence_name(edge)]}
+    missed = [str(edge) for edge in victim.edges if _call_of(edge) not in hit]
+    if not missed or (hit and not is_judged_whole):
         return ""
-    return "has hit no packet: send a request that makes the caller use the dependency while the fault is in place"
+    return (
+        f"has hit no packet of {', '.join(missed)}: "
+        "send a request that makes the caller use the dependency while the fault is in place"
+    )
+
+
+def _call_of(edge: ResolvedEdge) -> tuple[object, object]:
+    """IP addresses with the same port count as one dependency, since a caller may use only one address of a name."""
+    if isinstance(edge.dependency, Address) and edge_resolution.is_ip_address(edge.dependency.host):
+        return edge.caller, edge.dependency.port
+    return edge.caller, edge.dependency
 
 
 PERSISTENCE = Persistence(are_filtered, escapes=partial(EdgeEscapes, read_states), why_no_effect=why_no_effect)
