@@ -164,7 +164,9 @@ def test_the_default_request_has_the_headers_of_the_readiness_probe_and_unsent_p
         create_service(api, "web", ports=[{"port": port}])
         result = runner.run("pod-kill", with_probes(settings, {}, key="reference/other"))
     assert [(service.evidence, service.detail) for service in result.services] == [(Evidence.TESTED, "GET /")]
-    assert SECRET.encode() not in msgspec.json.encode(result)
+    files = [file.read_bytes() for file in Path(settings.run_directory).rglob("*.samples")]
+    assert files
+    assert SECRET.encode() not in b"".join([*files, msgspec.json.encode([result, kubelet.started])])
     assert "not sent to reference/other" in result_text(result)
 
 

@@ -97,6 +97,6 @@ def _suggested_policy(request: Sent) -> dict[str, Any]:
         probe["headers"] = {**probe.get("headers", {}), "Host": "YOUR-HOST"}
     elif statuses & _ASKS_FOR_LOGIN and "service_proxy" not in probe:  # the API server forwards no credentials
         probe["bearer_token"] = {"env": "YOUR_TOKEN"}
-    elif statuses and "path" in probe and not (request.target.path == "/" and HTTPStatus.OK in statuses):
+    elif statuses and "path" in probe:
         probe["path"] = EXAMPLE_PATH
     return {"probes": {request.target.service: [probe]}}

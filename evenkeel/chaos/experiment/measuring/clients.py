@@ -87,6 +87,12 @@ def possible_pages(run: ExperimentRun, measurement: Measurement) -> list[Target]
     return list(pages.values())
 
 
+def try_pages(run: ExperimentRun, measurement: Measurement) -> None:
+    """Find out which applications respond to `GET /`, as `evenkeel prove` does. Raises `ClusterError`."""
+    if run.context.internal_routes and placements.candidates(run.context, *_nodes(run)):
+        measurement.pages = service_requests.try_pages(run.context, possible_pages(run, measurement), WARM_UP_S)
+
+
 def planned_targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
     """Return the policy's probes, and the default ones of each application that has none from inside."""
     context = run.context
@@ -113,8 +119,6 @@ def start(run: ExperimentRun, measurement: Measurement, lasts_s: float) -> None:
     rest = context.rest
     if not context.internal_routes:
         return
-    if placements.candidates(context, *_nodes(run)):
-        measurement.pages = service_requests.try_pages(context, possible_pages(run, measurement), WARM_UP_S)
     targets = planned_targets(run, measurement)
     if set(context.internal_routes) != {routes.DNS}:
         reached = {target.application for target in targets}

@@ -50,6 +50,7 @@ def start(run: ExperimentRun, measurement: Measurement) -> None:
         removal = rollback(remove_writes, "remove what the prober wrote", context.cluster, {"run": run.id})
         run.active_session.journal.record("", removal)
     try:
+        clients.try_pages(run, measurement)
         if by_type(fault.checks, SingleLeader):
             measurement.etcd_leadership = (etcd.leadership_or_none(context), None)
         probed = [*targets(run, measurement), *probe_targets(fault.observers, context)]
