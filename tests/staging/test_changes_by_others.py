@@ -1,0 +1,64 @@
+"""Autoscalers and colleagues change the target during a fault, and a run dies during a patch."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import subprocess
+import sys
+
+from evenkeel.base.result.model import Verdict
+from evenkeel.chaos.safety.leftovers import find
+from evenkeel.testing import eventually
+from tests.staging.applications import manifest, pod_spec, service
+from tests.staging.namespace import Staging
+
+KILLED_TEST = """
+import os, signal
+
+def test_killed(chaos):
+    with chaos.patched("configmap/settings", {"data": {"COLOR": "patched"}}):
+        with chaos.fault("rolling-update"):
+            pass
+        os.kill(os.getpid(), signal.SIGKILL)
+"""
+
+
+def test_a_release_during_a_rollout_is_kept_and_the_fault_is_repeated(staging: Staging) -> None:
+    staging.deploy(*service("web"))
+    staging.use_role()
+    options = f"-n{staging.name}", "--scenario=rollout", "--allow-disruption"
+    done = staging.prove(*options, meanwhile=lambda: staging.kubectl("rollout", "restart", "deployment/web"))
+    assert done.code == 0, done.output
+    assert "kubectl-rollout" in done.run.experiments[0].interference
+    assert done.run.experiments[-1].verdict is Verdict.PASS
+    annotations = staging.kubectl("get", "deployment/web", "-ojsonpath={.spec.template.metadata.annotations}")
+    assert list(json.loads(annotations)) == ["kubectl.kubernetes.io/restartedAt"]
+
+
+def test_a_scale_down_that_an_autoscaler_reverts_has_no_verdict(staging: Staging) -> None:
+    staging.deploy(*service("web"))
+    staging.kubectl("autoscale", "deployment/web", "--min=2", "--max=2")
+    staging.use_role()
+    done = staging.prove("--fault=F-62", f"-n{staging.name}", f"--app={staging.name}/web", "--allow-disruption")
+    [result] = done.run.experiments
+    # The autoscaler acts every 15 s, so an attempt may end before it does.
+    assert (done.code, "kube-controller-manager" in result.reason) in [(5, True), (0, False)], done.output
+
+
+def test_the_watchdog_replaces_the_pods_that_started_with_a_patch(staging: Staging) -> None:
+    db = service("db", kind="StatefulSet")
+    pod_spec(db)["containers"][0]["envFrom"] = [{"configMapRef": {"name": "settings"}}]
+    staging.deploy(manifest("v1", "ConfigMap", "settings", data={"COLOR": "usual"}), *db)
+    staging.use_role()
+    (staging.directory / "test_killed.py").write_text(KILLED_TEST)
+    (staging.directory / "conftest.py").write_text('pytest_plugins = ["evenkeel.testing"]')
+    options = f"--namespace={staging.name}", f"--app=statefulset/{staging.name}/db", "--accept-outage"
+    command = [sys.executable, "-m", "pytest", "--allow-disruption", *options, *staging.options]
+    state = staging.directory / "state"
+    done = subprocess.run(command, cwd=staging.directory, env=os.environ | {"EVENKEEL_STATE": str(state)}, check=False)
+    assert done.returncode == -signal.SIGKILL
+    eventually(lambda: not find(state.rglob("*.jsonl")), within_s=180)
+    for pod in ("db-0", "db-1"):
+        assert staging.kubectl("exec", pod, "--", "/usr/bin/printenv", "COLOR").strip() == "usual"
