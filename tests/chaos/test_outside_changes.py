@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from itertools import count
 from typing import Any
 
 import pytest
 
 from evenkeel.chaos.checks import verdict
+from evenkeel.chaos.checks.audits import Audits, AuditSummary, FindingKey
 from evenkeel.chaos.checks.record import ExperimentRecord, Influence, Interference
 from evenkeel.chaos.experiment.measuring.final_checks import DATA_CHECK_NAME
 from evenkeel.chaos.history.outside_changes import REPLICAS, SPEC, Scaling, between
@@ -68,3 +70,19 @@ def test_a_change_excuses_only_what_it_can_explain(measured: dict[str, Any], ver
 )
 def test_undoing_a_change_keeps_later_ones(old: Any, new: Any, now: Any, restored: Any) -> None:
     assert undone(old, new, now) == restored
+
+
+@pytest.mark.parametrize(
+    ("changed", "path", "passes"),
+    [("web", "spec.replicas", True), ("web", "status.replicas", False), ("db", "spec", False)],
+)
+def test_the_audit_after_a_fault_leaves_out_what_others_have_configured(changed: str, path: str, passes: bool) -> None:
+    findings: set[FindingKey] = set()
+
+    def audit() -> AuditSummary:
+        return AuditSummary(findings=frozenset(findings), unknown=frozenset(), evaluated=1)
+
+    audits = Audits(audit, count().__next__, lambda _: None)
+    audits.before()
+    findings.add(FindingKey("LCM-21", "web", path))
+    assert (audits.after(changed=[changed]).verdict == "pass") == passes

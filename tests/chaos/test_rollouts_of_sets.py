@@ -23,6 +23,7 @@ from evenkeel.chaos.experiment import role, runner
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.pods import revisions, rollback_progress
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION
+from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, resource_path
@@ -231,3 +232,17 @@ def test_a_rollback_that_others_hold_up_is_not_retried(
         revisions.restore_deployment(context.cluster, app.namespace, app.name, app.name, {})
     server.kubectl("delete", f"deployment/{app.name}")
     server.kubectl("delete", "replicasets,pods", f"--selector=app={app.name}")
+
+
+def test_a_pod_that_others_delete_during_a_pod_kill_is_named(
+    server: ApiServer, deploy: Deploy, request: pytest.FixtureRequest
+) -> None:
+    settings = replace(deploy("StatefulSet"), kubeconfig=str(server.kubeconfig))
+    other = f"{settings.applications[0].name}-2"
+    try:
+        with Chaos(settings, request).fault("pod-kill") as kill:
+            server.kubectl("delete", "pod", other)
+    finally:
+        runner.clean_up(settings)
+    named = dict(request.node.user_properties)[EXPERIMENT_REPORT_PROPERTY]["interference"]
+    assert (other in named, kill.pods[0] in named) == (True, False)

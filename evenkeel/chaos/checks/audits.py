@@ -142,6 +142,13 @@ def _within_blast_radius(before: AuditSummary, after: AuditSummary, hit: Collect
     return msgspec.structs.replace(after, findings=findings, unknown=after.unknown & before.unknown)
 
 
+def _without_changes(after: AuditSummary, changed: Collection[str]) -> AuditSummary:
+    """Return `after` without what a new spec of the `changed` workloads explains, such as drift or a missing budget."""
+    objects = set(changed).union(*((after.dependents or {}).get(workload, ()) for workload in changed))
+    kept = (finding for finding in after.findings if finding.object not in objects or finding.path.startswith("status"))
+    return msgspec.structs.replace(after, findings=frozenset(kept))
+
+
 def controls() -> list[Control]:
     """Return the audit controls that need only a snapshot. This excludes the control on waivers, which evaluates the
     run.
@@ -232,11 +239,12 @@ class Audits:
         if self._before is None or not self._before.complete:
             self._before = self._try_audit()
 
-    def after(self, hit: Collection[str] | None = None) -> Check:
+    def after(self, hit: Collection[str] | None = None, changed: Collection[str] = ()) -> Check:
         """Audit after a fault, repeatedly until there are no new findings or the time to settle is over.
 
         For a fault on pods, `hit` has their UIDs and their workloads, such as "Deployment shop/web". Findings then
         count only on those workloads and their callers, with their pods, Services and PodDisruptionBudgets.
+        On the workloads that others have `changed`, only findings about a status count.
         """
         started = self._clock()
         before = self._before
@@ -246,7 +254,7 @@ class Audits:
             current = self._try_audit()
             if before is None or current is None or not current.evaluated:
                 break
-            relevant = _within_blast_radius(before, current, hit)
+            relevant = _without_changes(_within_blast_radius(before, current, hit), changed)
             new = new_findings(before, relevant)
             uncertainties = possibly_older_findings(before, relevant)
             if not new and not uncertainties and current.unread.keys() <= before.unread.keys():

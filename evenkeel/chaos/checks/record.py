@@ -31,6 +31,7 @@ class Interference(msgspec.Struct, frozen=True):
 
     text: str  # with the object, the field and the field manager
     influence: Influence
+    subject: str = ""  # the object that was edited: "Deployment shop/web"
 
 
 class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):

@@ -291,6 +291,7 @@ class Block:
                     self._try(self._roll_back)
                     if evaluate:
                         self._try(self._run_final_checks)
+                        self._try(partial(interference.record_deleted_pods, run, self._stack.runs))
                 finally:
                     self._try(self._changes.stop)
                     self._try(self._clean_up)

@@ -43,13 +43,14 @@ def run(
     if audits is not None:
         audits.before()
     conclusion, repeatable, hit = _attempt(experiment, settings, fault)
-    first = conclusion.result()
+    first, changes = conclusion.result(), conclusion.record.interference
     disturbance = first.interference or conclusion.record.starvation or _stall(conclusion.record)
     if repeated := may_repeat and repeatable and bool(disturbance) and first.verdict == UNKNOWN:
         progress.report(f"{disturbance}; trying once more")
-        conclusion = _choose_attempt(conclusion, _attempt(experiment, settings, fault)[0])
+        second = _attempt(experiment, settings, fault)[0]
+        conclusion, changes = _choose_attempt(conclusion, second), changes + second.record.interference
     if audits is not None and conclusion.record.injected:
-        conclusion = conclusion.with_audit(audits.after(hit))
+        conclusion = conclusion.with_audit(audits.after(hit, {change.subject for change in changes}))
     return replace(conclusion.result(), repeated=repeated)
 
 

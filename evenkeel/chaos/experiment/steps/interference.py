@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
 
 from evenkeel.chaos.checks.record import Influence, Interference
@@ -10,6 +11,7 @@ from evenkeel.chaos.context.edges import ServiceName
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.history.outside_changes import SPEC, Field, OutsideChange, Scaling
+from evenkeel.chaos.safety.blast_radius import read_pods
 from evenkeel.kube.clusters.cluster import ClusterError
 
 
@@ -27,7 +29,34 @@ def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
 def record(run: ExperimentRun, change: OutsideChange) -> None:
     """Add a change to the run, unless it may be the fault: `chaos.observe` and a user's file can use any tool."""
     if catalogue.is_built_in(run.fault) or run.victim.fields or change.is_autoscaling:
-        run.interference.append(Interference(str(change), _influence(run, change)))
+        run.interference.append(Interference(str(change), _influence(run, change), change.subject))
+
+
+def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> None:
+    """Add the application's pods that were deleted although none of `runs`, the faults around this one, hit them.
+
+    Only faults on chosen pods or on edges are covered: the others, and operators, may delete any pod.
+    """
+    victims = [other.victim for other in runs]
+    changes = run.observed.changes_to(f"pods/{run.context.app_name}")
+    if not changes or not all(
+        victim.edges or (victim.kind in ("Pod", "Pods") and not victim.owner) for victim in victims
+    ):
+        return
+    known = {uid for victim in victims for uid in victim.uids} | {pod.uid for pod in changes[-1].new or ()}
+    gone = [pod for pod in changes[0].old or () if pod.ready and pod.uid not in known]
+    with suppress(ClusterError):
+        if (
+            not gone
+            or run.context.applications[0].kind not in application.TEMPLATE_KINDS
+            or run.context.workload().controller
+        ):
+            return
+        # A pod that its kubelet has evicted still exists, and may be the application's own failure.
+        existing = {pod.metadata.uid for pod in read_pods(run.context.rest, run.context.app_namespace)}
+        for name in sorted(pod.name for pod in gone if pod.uid not in existing):
+            text = f"somebody deleted Pod {run.context.app_namespace}/{name}"
+            run.interference.append(Interference(text, Influence.DISTURBS))
 
 
 def _influence(run: ExperimentRun, change: OutsideChange) -> Influence:
