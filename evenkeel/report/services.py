@@ -12,6 +12,7 @@ from evenkeel.base.result.services import Evidence, ServiceResult, missing
 from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.base.wording import join_truncated, one_line
 
+MAX_NAMES = 6
 LAYER = "services"
 TITLE = "Services that are not tested"
 LABELS = {Evidence.TESTED: "tested", Evidence.REACHABLE: "only reachable", Evidence.NOT_REACHED: "not reached"}
@@ -23,7 +24,7 @@ def summary(services: Sequence[ServiceResult], prefix: str = "") -> str:
     sentences = []
     for evidence, label in LABELS.items():
         if names := [service.name.removeprefix(prefix) for service in services if service.evidence is evidence]:
-            sentences.append(f"{label.capitalize()}: {join_truncated(names)}.")
+            sentences.append(f"{label.capitalize()}: {join_truncated(names, MAX_NAMES)}.")
     return one_line(" ".join(sentences))
 
 

@@ -93,7 +93,9 @@ def _response(calls: Sequence[Call]) -> str:
 def _suggested_policy(request: Sent) -> dict[str, Any]:
     probe = dict(request.target.example)
     statuses = {_status(call) for call in request.calls} - {0}
-    if statuses & _WRONG_HOST:
+    if request.target.protocol == "http" and not statuses:  # no other request from a probe pod would get through
+        probe = {"url": f"https://YOUR-INGRESS{EXAMPLE_PATH}"}
+    elif statuses & _WRONG_HOST:
         probe["headers"] = {**probe.get("headers", {}), "Host": "YOUR-HOST"}
     elif statuses & _ASKS_FOR_LOGIN and "service_proxy" not in probe:  # the API server forwards no credentials
         probe["bearer_token"] = {"env": "YOUR_TOKEN"}
