@@ -89,7 +89,7 @@ def test_available_service_passes_and_no_client_pod_is_left(
     result = runner.run("pod-kill", settings)
     assert result.verdict == "pass", result.reason
     assert target(result, "service reference/web").requests > 10
-    assert len(kubelet.started) == 2
+    assert len(kubelet.started) == 3  # the first one tries `GET /`
     assert len({pod["spec"]["nodeName"] for pod in kubelet.started}) == 2
     assert not [path for path in api.objects if path.startswith((OWN_PODS, CONFIG_MAPS))]
     file = target(result, "dns").samples
