@@ -62,6 +62,7 @@ def test_the_role_edit_finds_the_weakness_passes_its_fix_and_leaves_nothing_behi
     staging.apply(*admission_rule(staging.name, UID_RULE, "runAsUser is outside the range"), cluster_wide=True)
     staging.apply(*yaml.safe_load_all(CONDITIONS.read_text()))
     deploy(staging, "broken")
+    as_administrator = staging.prove(f"{staging.name}/c08-web", "--scenario=pod", "--dry-run")
     staging.use_role()
     options = f"-n{staging.name}", "--allow-disruption"
 
@@ -69,6 +70,7 @@ def test_the_role_edit_finds_the_weakness_passes_its_fix_and_leaves_nothing_behi
     blocked = staging.prove(*options)
     assert (blocked.code, blocked.run.experiments) == (5, []), blocked.output
     assert contents(staging) == before
+    assert advised_policies(as_administrator.output) == advised_policies(blocked.output), "both probe from the mesh"
     staging.apply(*advised_policies(blocked.output))
 
     broken = staging.prove(*options, "--scenario=pod")

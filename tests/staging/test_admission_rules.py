@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission
 from evenkeel.kube.clusters.nodes.shells.pod import NAMESPACE as NODE_PODS
 from tests.staging.applications import admission_rule, manifest, service
@@ -19,18 +18,19 @@ def test_the_run_goes_on_without_the_faults_whose_privileged_pod_is_rejected(sta
     account = f"--serviceaccount={staging.name}:team"
     staging.kubectl("create", "clusterrolebinding", staging.name, "--clusterrole=cluster-admin", account)
     staging.cleanup.callback(staging.kubectl, "delete", "clusterrolebinding", staging.name)
-    options = f"-n{staging.name}", "--scenario=pod,dependency", "--accept-outage"
+    options = f"-n{staging.name}", "--scenario=dependency", "--accept-outage"
     policy = {"nodes": {"shell": "pod"}}
 
     plan = staging.prove(*options, "--dry-run", policy=policy)
     assert (plan.code, "no-host-namespaces" in plan.output) == (5, True), plan.output
+    assert "1 fault for" in plan.output, "away-at-start needs no node"
 
     done = staging.prove(*options, "--allow-disruption", policy=policy)
     assert done.code == 5, done.output
     assert {left.omission for left in done.run.plan.untested if "no-host-namespaces" in left.reason} >= {
         Omission.REFUSED
     }
-    assert Scenario.POD in {test.subject.scenario for test in done.run.plan.tested}
+    assert done.run.plan.tested, done.output
     assert all(experiment.injected for experiment in done.run.experiments)
 
 

@@ -84,7 +84,7 @@ def possible_pages(run: ExperimentRun, measurement: Measurement) -> list[Target]
     pages = {
         page.name: page for app in reversed(others) for page in routes.pages(context.rest, app, context.internal_routes)
     }
-    return list(pages.values())
+    return placements.usable(context, list(pages.values()))
 
 
 def try_pages(run: ExperimentRun, measurement: Measurement) -> None:

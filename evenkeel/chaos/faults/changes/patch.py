@@ -157,7 +157,8 @@ class Patch(Fault):
         )
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
-        Edit().save(self._file)
+        if not context.cluster.dry_run:
+            Edit().save(self._file)
         arguments: dict[str, Any] = {"path": self._named.path, "uid": self._uid, "edit_file": str(self._file)}
         arguments["accept_outage"] = self._accept_outage
         if self._adds_revision:
