@@ -10,6 +10,8 @@ metadata: {name: only-the-platform}
 spec:
   podSelector: {}
   policyTypes: [Ingress, Egress]
+  ingress:
+    - from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: istio-system}}}]
   egress:
     - to:
         - namespaceSelector:

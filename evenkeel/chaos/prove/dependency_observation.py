@@ -97,7 +97,8 @@ def _run_script(cluster: Cluster, node: str, script: str) -> str:
     try:
         result = cluster.exec(node, ["sh", "-c", script])
     except (ClusterError, Unsupported) as error:
-        raise NodeShellError(f"it has no shell ({error})") from error
+        reason = str(error).replace(node, "NODE")  # nodes with the same reason are listed together
+        raise NodeShellError(f"it has no shell ({reason})") from error
     if result.returncode:
         last_line = result.stderr.strip().rpartition("\n")[2]
         raise NodeShellError(one_line(last_line)[:200] or f"the script ended with exit code {result.returncode}")
