@@ -1,4 +1,4 @@
-"""Autoscalers and colleagues change the target during a fault, and a run dies during a patch."""
+"""Colleagues change the target during a fault, and a run dies during a patch."""
 
 from __future__ import annotations
 
@@ -37,14 +37,13 @@ def test_a_release_during_a_rollout_is_kept_and_the_fault_is_repeated(staging: S
     assert list(json.loads(annotations)) == ["kubectl.kubernetes.io/restartedAt"]
 
 
-def test_a_scale_down_that_an_autoscaler_reverts_has_no_verdict(staging: Staging) -> None:
+def test_a_scale_down_that_others_override_is_repeated_from_their_replicas(staging: Staging) -> None:
     staging.deploy(*service("web"))
-    staging.kubectl("autoscale", "deployment/web", "--min=2", "--max=2")
     staging.use_role()
-    done = staging.prove("--fault=F-62", f"-n{staging.name}", f"--app={staging.name}/web", "--allow-disruption")
-    [result] = done.run.experiments
-    # The autoscaler acts every 15 s, so an attempt may end before it does.
-    assert (done.code, "kube-controller-manager" in result.reason) in [(5, True), (0, False)], done.output
+    options = "--fault=F-62", f"-n{staging.name}", f"--app={staging.name}/web", "--allow-disruption"
+    done = staging.prove(*options, meanwhile=lambda: staging.kubectl("scale", "deployment/web", "--replicas=3"))
+    assert (done.code, "first-attempt" in done.output) == (0, True), done.output
+    assert staging.kubectl("get", "deployment/web", "-ojsonpath={.spec.replicas}") == "3"
 
 
 def test_the_watchdog_replaces_the_pods_that_started_with_a_patch(staging: Staging) -> None:
