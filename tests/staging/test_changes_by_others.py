@@ -37,12 +37,12 @@ def test_a_release_during_a_rollout_is_kept_and_the_fault_is_repeated(staging: S
     assert list(json.loads(annotations)) == ["kubectl.kubernetes.io/restartedAt"]
 
 
-def test_a_scale_down_that_others_override_is_repeated_from_their_replicas(staging: Staging) -> None:
+def test_a_scale_down_keeps_and_names_the_replicas_that_others_set(staging: Staging) -> None:
     staging.deploy(*service("web"))
     staging.use_role()
     options = "--fault=F-62", f"-n{staging.name}", f"--app={staging.name}/web", "--allow-disruption"
     done = staging.prove(*options, meanwhile=lambda: staging.kubectl("scale", "deployment/web", "--replicas=3"))
-    assert (done.code, "first-attempt" in done.output) == (0, True), done.output
+    assert (done.code, "field manager kubectl" in done.output) == (0, True), done.output
     assert staging.kubectl("get", "deployment/web", "-ojsonpath={.spec.replicas}") == "3"
 
 
