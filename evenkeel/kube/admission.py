@@ -1,4 +1,4 @@
-"""Asks the API server whether it would admit a pod.
+"""Asks the API server whether it would admit an object.
 
 Source: Kubernetes documentation, "Kubernetes API Concepts", section "Dry-run".
 """
@@ -32,12 +32,17 @@ def is_rejection(error: RestError) -> bool:
 
 
 def dry_run_pod(rest: Rest, namespace: str, manifest: Mapping[str, Any]) -> Pod:
-    """Return the pod as admission would store it, with its defaults and sidecars. Nothing is created.
+    """Return the pod as admission would store it, with its defaults and sidecars. Raises as `dry_run` does."""
+    return msgspec.convert(dry_run(rest, namespace, manifest), Pod)
 
-    For a namespace that does not exist yet, the pod is tried in `default`, which shows the cluster-wide rules.
+
+def dry_run(rest: Rest, namespace: str, manifest: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return a Pod, ConfigMap or Secret as admission would store it. Nothing is created.
+
+    For a namespace that does not exist yet, the object is tried in `default`, which shows the cluster-wide rules.
 
     Raises:
-        RestError: The pod is rejected, or the request failed.
+        RestError: The object is rejected, or the request failed.
     """
     for _ in attempts(SETTLE_TIMEOUT_S, every_s=0.25):
         try:
@@ -52,11 +57,12 @@ def dry_run_pod(rest: Rest, namespace: str, manifest: Mapping[str, Any]) -> Pod:
         return _post(rest, STAND_IN_NAMESPACE, manifest)
     except RestError as error:
         if any(text in str(error) for text in (*_OF_ONE_NAMESPACE, *_TRANSIENT)):
-            return msgspec.convert(manifest, Pod)
+            return manifest
         note = f"tried in {STAND_IN_NAMESPACE}, because the namespace {namespace} does not exist yet"
         raise RestError(f"{error} ({note})", error.status) from error
 
 
-def _post(rest: Rest, namespace: str, manifest: Mapping[str, Any]) -> Pod:
-    response = rest.request("POST", resource_path("pods", namespace), DRY_RUN, manifest, timeout_s=TIMEOUT_S)
-    return msgspec.json.decode(response, type=Pod)
+def _post(rest: Rest, namespace: str, manifest: Mapping[str, Any]) -> Mapping[str, Any]:
+    path = resource_path(f"{manifest['kind'].lower()}s", namespace)
+    response = rest.request("POST", path, DRY_RUN, manifest, timeout_s=TIMEOUT_S)
+    return msgspec.json.decode(response, type=dict)

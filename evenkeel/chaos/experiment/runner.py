@@ -168,7 +168,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
                 undo = f"not known in a dry run, which does not enter the node: {error}"
             if not refusals:  # otherwise a missing permission would look like an admission rule
                 refusals += map(str, admission.refusals(experiment_run, victim))
-                warning = startup.dry_run(experiment_run.context) if probes else ""
+                warning = startup.dry_run(experiment_run.context, experiment_run.profile) if probes else ""
         except Exception as error:  # a dry run on a broken cluster says so and goes on
             raise_if_crash(error)
             refusals.append(str(error) or type(error).__name__)

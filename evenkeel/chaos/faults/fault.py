@@ -97,6 +97,8 @@ class Fault(ABC):
     """The kinds of object at which the fault can be aimed. `select` must then return what `context.on` names."""
     choosing_targets: Collection[str] = ()
     """The targets that choose a victim by its role, so that a test can't also name one."""
+    targets_with_harmless_revision: Collection[str] = ()
+    """The targets whose ControllerRevision may stay, because a `kubectl rollout undo` to it gives working pods."""
     retried_targets: ClassVar[Mapping[str, Callable[[ExperimentContext, Victim], Evidence]]] = {}
     """The targets that the cluster holds up until a test lets them go on, each with the attempt that is repeated from
     `inject` until the rollback. Its result is added to the evidence."""

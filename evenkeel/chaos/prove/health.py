@@ -11,7 +11,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext, desired
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import consent
 from evenkeel.chaos.result import parse_timestamp
-from evenkeel.chaos.safety import overlap
+from evenkeel.chaos.safety import overlap, staged_updates
 from evenkeel.chaos.safety.blast_radius import Footprint, read_affected
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
@@ -80,13 +80,15 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
     """Delete the pods of `app` gracefully and one at a time, and wait until they are gone and have been replaced.
 
     Raises:
-        ClusterError: That would need consent to an outage or give a volume two writers, a request failed, or a
-            replacement did not become Ready.
+        ClusterError: That would need consent to an outage or could harm data, a request failed, or a replacement
+            did not become Ready.
     """
     context = _context(settings, [app])
     pods = [pod for pod in context.app_pods() if not pod.metadata.deletion_timestamp]
     if overlaps := overlap.after_any_deletion(pods, pods):
         raise ClusterError(f"{app} was not restarted: {overlaps[0]}; scale it to zero and back yourself")
+    if staged := staged_updates.refusals(context.rest, pods):
+        raise ClusterError(f"{app} was not restarted: {staged[0]}")
     confined = bool(context.cluster.confined_to)
     footprints = [Footprint(uids=[pod.metadata.uid], namespace=pod.namespace) for pod in pods]
     radius = consent.BlastRadius(read_affected(context.rest, footprints, confined=confined))

@@ -134,7 +134,8 @@ class Traffic:
 
     def dry_run(self) -> str:
         """Return a warning about what may block the probe pods, if anything. Raises `KeptOutError` or `RestError`."""
-        return startup.dry_run(replace(self.context, internal_routes=service_requests.allowed_routes(self._profile)))
+        context = replace(self.context, internal_routes=service_requests.allowed_routes(self._profile))
+        return startup.dry_run(context, self._profile)
 
     def close(self) -> None:
         """Stop all clients, and remove their pods."""

@@ -13,7 +13,6 @@ from http import HTTPStatus
 
 import msgspec
 
-from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube.objects.networking import EndpointSlice
 from evenkeel.kube.objects.pod import Pod
@@ -107,16 +106,6 @@ def read_affected(
         pods = read_pods(rest, namespace)
         services.update(affected(footprints, pods, _read_slices(rest, namespace, confined), others, under_test))
     return sorted(services)
-
-
-def read_overlaps(rest: Rest, footprints: Sequence[Footprint]) -> list[str]:
-    """Describe the pods in `footprints` that Kubernetes itself runs beside their successors. Raises `RestError`."""
-    overlaps: set[str] = set()
-    for namespace in {footprint.namespace for footprint in footprints}:
-        pods = read_pods(rest, namespace)
-        victims = [pod for pod in pods if any(footprint.includes(pod) for footprint in footprints)]
-        overlaps.update(overlap.after_any_deletion(victims, pods), overlap.without_grace_period(victims))
-    return sorted(overlaps)
 
 
 def read_pods(rest: Rest, namespace: str) -> list[Pod]:

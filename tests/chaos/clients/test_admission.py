@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from evenkeel.base.profile import Profile
 from evenkeel.base.profile.fields import ProbePodSettings
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import client, placements, routes, startup
@@ -48,7 +49,10 @@ def join_mesh(api: FakeApi) -> None:
 
 @pytest.mark.parametrize("allowed", [10001, None])
 def test_pod_takes_a_user_that_admission_allows(api: FakeApi, context: ExperimentContext, allowed: int | None) -> None:
-    api.admit = lambda method, path, pod: "" if pod["spec"]["securityContext"].get("runAsUser") == allowed else "no"
+    def admit(method: str, path: str, body: Any) -> str:
+        return "no" if body["kind"] == "Pod" and body["spec"]["securityContext"].get("runAsUser") != allowed else ""
+
+    api.admit = admit
     assert admitted(context)["spec"]["containers"][0]["securityContext"].get("runAsUser") == allowed
     assert api.changed == []
 
@@ -107,10 +111,10 @@ def test_advised_policies_admit_the_pods_and_isolate_nothing_new(
 ) -> None:
     metadata = {"name": "deny", "namespace": "reference"}
     api.objects[f"{POLICIES}/deny"] = {"metadata": metadata, "spec": {"podSelector": {}, "policyTypes": directions}}
-    advised = advised_policies(textwrap.fill(startup.dry_run(context), break_on_hyphens=False))
+    advised = advised_policies(textwrap.fill(startup.dry_run(context, Profile()), break_on_hyphens=False))
     assert sorted(kind for policy in advised for kind in policy["spec"]["policyTypes"]) == directions
     api.objects |= {f"{POLICIES}/{policy['metadata']['name']}": policy for policy in advised}
-    assert startup.dry_run(context) == ""
+    assert startup.dry_run(context, Profile()) == ""
     assert api.changed == []
 
 
@@ -139,6 +143,7 @@ def test_a_sidecar_that_is_never_ready_is_named_and_its_pod_removed(
     ("fault", "rejected"),
     [
         ("pod-kill", PODS),
+        ("pod-kill", "/api/v1/namespaces/evenkeel/configmaps"),
         ("rolling-update", WEB),
         ("webhook-dead", OWN_PODS),
         ("pod-cut-off", "/api/v1/namespaces/evenkeel-nodes/pods"),

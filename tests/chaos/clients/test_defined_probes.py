@@ -339,3 +339,19 @@ def test_reports_get_the_profile_and_the_command_without_secrets() -> None:
     assert SECRET not in origin.redacted_command(
         ["evenkeel", "--app-header", f"X: {SECRET}", f"--app-header=Y: {SECRET}"]
     )
+
+
+@pytest.mark.parametrize(
+    ("command", "is_real"),
+    [
+        ("curl -f http://localhost:8080/ || exit 1", False),
+        ("wget -qO- 'http://$POD_IP:8080'", False),
+        ("curl localhost:8080/ping", True),
+        ("cat /tmp/ready", True),
+    ],
+)
+def test_a_page_that_an_exec_probe_requests_is_only_a_health_check(command: str, is_real: bool) -> None:
+    container = {"readinessProbe": {"exec": {"command": ["sh", "-c", command]}}}
+    template = msgspec.convert({"spec": {"containers": [container]}}, PodTemplate)
+    page = Target(name="web", kind="app", url="http://127.0.0.1:80/")
+    assert health.classify_target(page, template, by_user=False).is_real == is_real

@@ -100,6 +100,8 @@ class Client:
             command=["/evenkeel/prober", *inside.arguments(self._key, lasts_s, self._local_targets())],
         )
         manifest, admitted = pod_manifest.admit(self._rest, self.placement, pod)
+        for kind in ("ConfigMap", "Secret") if self._is_confidential else ("ConfigMap",):
+            pod_manifest.admit_files(self._rest, self.placement.namespace, kind, pod["metadata"])
         blind = next(filter(mesh.always_succeeds, self.targets), None)
         if blind is not None and (self.placement.in_mesh or mesh.is_member(admitted)):
             raise pod_manifest.KeptOutError(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import NamedTuple
 from urllib.parse import quote, unquote
@@ -12,6 +13,7 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.kube.objects.pod import PodTemplate, Probe
 
 CONVENTIONAL_PATHS = ("/healthz", "/livez", "/readyz", "/health")
+_URL = re.compile(r"""(?:https?://|localhost|127\.0\.0\.1)[^/\s"';]*(?P<path>[^\s"';|&)]*)""")
 _PROBERS_OWN_HEADERS = ("connection", "content-length", "transfer-encoding")
 
 
@@ -69,9 +71,16 @@ def classify_target(target: Target, template: PodTemplate, *, by_user: bool) -> 
 def _role(path: str, template: PodTemplate) -> str:
     """Return which health check a path belongs to, also behind a gateway's prefix; empty for none."""
     probes = _probes(template, "readiness", "liveness", "startup")
-    paths = [(role, probe.http_get.path) for role, probe in probes if probe.http_get is not None]
+    paths = [(role, probe_path) for role, probe in probes for probe_path in _paths(probe)]
     paths += [("health", probe_path) for probe_path in CONVENTIONAL_PATHS]
     return next((role for role, probe_path in paths if _normalize(path).endswith(_normalize(probe_path))), "")
+
+
+def _paths(probe: Probe) -> list[str]:
+    """Return the path of an HTTP probe, or those of the URLs in a probe's command, such as one that runs curl."""
+    if probe.http_get is not None:
+        return [probe.http_get.path]
+    return _URL.findall(" ".join(probe.exec.command or ())) if probe.exec else []
 
 
 def _normalize(path: str) -> str:

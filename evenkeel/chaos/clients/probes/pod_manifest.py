@@ -90,6 +90,17 @@ def admit(rest: Rest, placement: Placement, pod: Manifest) -> tuple[Manifest, Po
     raise KeptOutError(f"{rejection}. To go on, {SETTINGS_ADVICE}, or have the pod exempted from that rule")
 
 
+def admit_files(rest: Rest, namespace: str, kind: str, metadata: Manifest) -> None:
+    """Raise `KeptOutError` if the pod's ConfigMap or Secret would be rejected, and `RestError` if the request fails."""
+    try:
+        admission.dry_run(rest, namespace, {"apiVersion": "v1", "kind": kind, "metadata": metadata})
+    except RestError as error:
+        if not admission.is_rejection(error):
+            raise
+        advice = f"allow two more {kind}s in the namespace"
+        raise KeptOutError(f"the cluster rejects the probe pod's {kind}: {error}. To go on, {advice}") from error
+
+
 def _variant(pod: Manifest, identity: Mapping[str, int], bounds: Sequence[Manifest]) -> Manifest:
     variant = copy.deepcopy(pod)
     [container] = variant["spec"]["containers"]

@@ -7,6 +7,9 @@ from collections.abc import Callable, Sequence
 from functools import cache
 from pathlib import Path
 
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import network_policy, placements, routes
 from evenkeel.chaos.clients.probes.client import Client
@@ -91,7 +94,7 @@ def _warn_once(message: str) -> None:
     logger.warning("%s", message)
 
 
-def dry_run(context: ExperimentContext) -> str:
+def dry_run(context: ExperimentContext, profile: Profile) -> str:
     """Check that a probe pod would be admitted. Return a warning if NetworkPolicies may block it, or an empty string.
 
     Raises:
@@ -100,7 +103,10 @@ def dry_run(context: ExperimentContext) -> str:
     """
     if not context.internal_routes or not (candidates := placements.candidates(context, ())):
         return ""
-    Client(context.rest, "dry-run", candidates[0], [routes.DNS_TARGET], Path()).admitted_pod(lasts_s=0)
+    probes = (probe for defined in profile.probes.values() for probe in defined)
+    needs_secret = any(not (probe.url or probe.service_proxy) for probe in probes)
+    target = replace(routes.DNS_TARGET, from_profile=needs_secret)
+    Client(context.rest, "dry-run", candidates[0], [target], Path()).admitted_pod(lasts_s=0)
     advice = network_advice(context, candidates[0])
     return advice and f"If this cluster enforces it, {advice}"
 

@@ -11,9 +11,11 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.safety.blast_radius import AffectedService, Footprint, read_affected, read_overlaps
+from evenkeel.chaos.safety import overlap, staged_updates
+from evenkeel.chaos.safety.blast_radius import AffectedService, Footprint, read_affected, read_pods
 from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.objects.pod import Pod
 
 ADDON_SERVICE_PATTERNS = ("kube-system/*", "local-path-storage/*")  # installed by the provider of a disposable cluster
 
@@ -25,6 +27,7 @@ class BlastRadius(msgspec.Struct, frozen=True):
     error: str = ""
     footprints: Sequence[Footprint] = ()
     overlaps: list[str] = []  # the pods that Kubernetes may run beside their successors, on one volume
+    irreversible: list[Refusal] = []  # no consent to an outage lifts these
 
     def describe(self) -> list[str]:
         """Return one line for each service, or one that says why they are unknown."""
@@ -40,9 +43,25 @@ def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> Bl
         others = context.other_faults.footprints if context.other_faults else ()
         confined = bool(context.cluster.confined_to)
         services = read_affected(context.rest, footprints, others, confined=confined, under_test=context.app)
-        return BlastRadius(services, footprints=footprints, overlaps=read_overlaps(context.rest, footprints))
+        namespaces = {footprint.namespace for footprint in footprints}
+        pods = [pod for name in ([""] if "" in namespaces else namespaces) for pod in read_pods(context.rest, name)]
+        victims = [pod for pod in pods if _may_replace(footprints, pod)]
+        # An enclosing block has checked its pods already, and may have staged an update itself.
+        unchecked = [pod for pod in victims if not _may_replace(others, pod)]
+        return BlastRadius(
+            services,
+            footprints=footprints,
+            overlaps=[*overlap.after_any_deletion(victims, pods), *overlap.without_grace_period(victims)],
+            irreversible=staged_updates.refusals(context.rest, unchecked),
+        )
     except ClusterError as error:
         return BlastRadius(error=str(error))
+
+
+def _may_replace(footprints: Sequence[Footprint], pod: Pod) -> bool:
+    if pod.controller is not None and pod.controller.kind == "DaemonSet":  # it stays on a drained or failed node
+        return any(pod.metadata.uid in footprint.uids for footprint in footprints)
+    return any(footprint.includes(pod) for footprint in footprints)
 
 
 def refusals(radius: BlastRadius, settings: Settings, profile: Profile, *, disposable: bool) -> list[Refusal]:

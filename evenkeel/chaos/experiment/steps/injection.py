@@ -46,8 +46,8 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
         for namespace in fault.disruption.namespaces(victim)
         if not anywhere and not any(fnmatchcase(namespace, glob) for glob in allowed)
     ]
-    if outside:
-        return outside
+    if outside or radius.irreversible:
+        return outside or radius.irreversible
     # A node may be named because a dependency runs there. The test or the plan then judges what that has shown.
     may_miss = isinstance(context.on, NamedNode | NamedZone) and not run.settings.must_survive
     if run.experiment.target in fault.application_targets and not may_miss and not selection.is_hit(context, victim):

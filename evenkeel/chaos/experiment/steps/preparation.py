@@ -246,8 +246,8 @@ def _outside_namespace(applications: Sequence[Application], confined_to: str) ->
 def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
     """Return all API permissions that an experiment with `fault` needs. Raises `RestError` if a request fails."""
     of_fault = fault_permissions(fault.requirements.permissions, context.applications)
-    # The generated roles have this one, but `edit` does not, and a rollback can do without it.
-    of_fault = [needed for needed in of_fault if (needed.verb, needed.resource) != ("delete", "controllerrevisions")]
+    if context.target in fault.targets_with_harmless_revision:  # the role `edit` lacks this one
+        of_fault = [right for right in of_fault if (right.verb, right.resource) != ("delete", "controllerrevisions")]
     return [
         *(() if context.cluster.confined_to else run_namespace.permissions(context.rest)),
         *common_permissions(

@@ -22,7 +22,8 @@ from msgspec.structs import replace
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.faults.changes import revision_history, stale_pods
 from evenkeel.chaos.faults.pods.revisions import kept_pods
-from evenkeel.chaos.safety import overlap
+from evenkeel.chaos.safety import overlap, staged_updates
+from evenkeel.chaos.safety.blast_radius import read_pods
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError, RollbackError, rollback_action
 from evenkeel.chaos.safety.state import refuse_foreign
 from evenkeel.kube.clusters.cluster import Cluster
@@ -170,13 +171,19 @@ def undo(
                 edit = _noted(
                     file, replace(edit, stale=[pod for pod, ids in started if ids != edit.consumers.get(pod)])
                 )
-            stale_pods.replace(
-                rest, stale_pods.namespace_of(current), edit.stale or (), edit.unready, accept_outage=accept_outage
-            )
+            _replace_consumers(rest, stale_pods.namespace_of(current), edit, accept_outage)
     except IncompleteRollbackError:
         os.truncate(file, 0)
         raise
     os.truncate(file, 0)  # this also works on a full disk
+
+
+def _replace_consumers(rest: Rest, namespace: str, edit: Edit, accept_outage: bool) -> None:
+    stale = [pod for pod in read_pods(rest, namespace) if pod.metadata.uid in (edit.stale or ())]
+    replaceable = [pod.metadata.uid for pod in stale if not staged_updates.refusals(rest, [pod])]
+    stale_pods.replace(rest, namespace, replaceable, edit.unready, accept_outage=accept_outage)
+    if held_back := staged_updates.refusals(rest, stale):
+        raise IncompleteRollbackError(f"the patched value is still in {'; '.join(map(str, held_back))}")
 
 
 def _restore(rest: Rest, path: str, current: Manifest, edit: Edit) -> None:

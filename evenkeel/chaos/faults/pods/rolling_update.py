@@ -177,6 +177,7 @@ class RollingUpdate(Fault):
     }
     application_targets = tuple(targets)
     aims = (NamedWorkloads,)
+    targets_with_harmless_revision = (GOOD_REVISION_TARGET,)
     is_gradual = True
     restores_values = True
     allowed_scaling = (Scaling.UP, Scaling.DOWN)

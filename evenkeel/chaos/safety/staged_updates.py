@@ -1,0 +1,48 @@
+"""Finds the pods whose deletion would release somebody's update, which no rollback could take back.
+
+Source: Kubernetes documentation, "StatefulSets", section "Update strategies".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import cache
+from http import HTTPStatus
+from typing import Any
+
+from evenkeel.chaos.safety.preflight import Refusal
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.kube.unstructured import mapping, text
+
+
+def refusals(rest: Rest, pods: Iterable[Pod]) -> list[Refusal]:
+    """Return a refusal for each pod that the strategy OnDelete keeps on an old revision. Raises `RestError`."""
+
+    @cache
+    def read(kind: str, namespace: str, name: str) -> dict[str, Any]:
+        try:
+            return rest.find(resource_path(f"apps/v1/{kind.lower()}s", namespace, name), dict) or {}
+        except RestError as error:
+            if error.status != HTTPStatus.FORBIDDEN:  # the role for node faults reads only the pods of other teams
+                raise
+            return {}
+
+    found = []
+    for pod in pods:
+        owner = pod.controller
+        if owner is None or owner.kind not in ("StatefulSet", "DaemonSet"):
+            continue
+        workload = read(owner.kind, pod.namespace, owner.name)
+        if text(workload, "spec.updateStrategy.type") == "OnDelete" and _is_outdated(pod, owner.kind, workload):
+            observed = f"its replacement would start the update that {owner.kind} {owner.name} holds back"
+            found.append(Refusal(f"Pod {pod.namespace}/{pod.name}", observed, "finish or revert that update first"))
+    return found
+
+
+def _is_outdated(pod: Pod, kind: str, workload: dict[str, Any]) -> bool:
+    status = mapping(workload, "status")
+    if kind == "StatefulSet":
+        return pod.labels.get("controller-revision-hash") != status.get("updateRevision")
+    # A DaemonSet only counts its updated pods.
+    return bool(status.get("updatedNumberScheduled", 0) < status.get("currentNumberScheduled", 0))
