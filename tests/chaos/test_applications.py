@@ -77,10 +77,10 @@ def test_application_needs_read_permissions_only_for_its_kind() -> None:
     assert Permission("list", "deployments", "apps", "shop") in parse("service/shop/web")[0].permissions
 
 
-def test_faults_hit_the_first_of_several_and_all_must_be_healthy(api: FakeApi, settings: Settings) -> None:
+def test_faults_hit_the_first_of_several_beside_an_unhealthy_one(api: FakeApi, settings: Settings) -> None:
     api.objects[DB] = stateful_set(1, app="db")
     both = msgspec.structs.replace(settings, app="reference/web,statefulset/reference/db")
     assert "Pod reference/web-0" in runner.plan("pod-kill", both).planned_action
     result = runner.run("pod-kill", both)
-    assert "StatefulSet reference/db 0 of 1 replicas Ready" in result.reason
-    assert f"DELETE {PODS}/web-0" not in api.changed
+    assert (result.verdict, result.unprobed) == ("unknown", ["StatefulSet reference/db"])
+    assert f"DELETE {PODS}/web-0" in api.changed

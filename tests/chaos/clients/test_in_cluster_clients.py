@@ -158,7 +158,9 @@ def test_fault_is_not_injected_when_the_service_is_unreachable_in_the_cluster(
 def test_fault_is_not_injected_when_admission_denies_the_client_pod(
     api: FakeApi, settings: Settings, kubelet: FakeKubelet
 ) -> None:
-    api.admit = lambda method, path, body: "policy only-our-registry: no" if path == OWN_PODS else ""
+    api.admit = lambda method, path, body: (
+        "policy only-our-registry: no" if (method, path) == ("POST", OWN_PODS) else ""
+    )
     result = runner.run("pod-kill", settings)
     assert result.verdict == "unknown"
     assert "policy only-our-registry: no" in result.reason

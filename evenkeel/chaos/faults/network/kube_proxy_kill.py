@@ -12,6 +12,7 @@ from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observers import Probe
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube.clusters.cluster import ClusterError
 
 SELECTOR = "k8s-app=kube-proxy"
@@ -34,7 +35,10 @@ class KubeProxyKill(Fault):
     id = "F-07"
     title = "kill kube-proxy"
     targets = {"worker": "the kube-proxy of the worker that runs most pods of the application"}
-    requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS, dry_run=pod_deletion.dry_run)
+    requirements = Requirements(
+        permissions=(*pod_deletion.SYSTEM_PERMISSIONS, Permission("get", "daemonsets", "apps", "kube-system")),
+        dry_run=pod_deletion.dry_run,
+    )
     observers = (*pod_deletion.system_pod_observers(SELECTOR), Probe(worker_dns_targets))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
