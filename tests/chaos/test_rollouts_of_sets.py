@@ -182,7 +182,8 @@ def test_several_workloads_are_hit_at_once(server: ApiServer, deploy: Deploy, re
 def test_a_rollout_of_no_pod_or_of_all_at_once_is_refused(
     deploy: Deploy, kind: str, strategy: dict[str, Any], cause: str
 ) -> None:
-    [refusal] = runner.plan("rolling-update", deploy(kind, updateStrategy=strategy)).refusals
+    settings = replace(deploy(kind, updateStrategy=strategy), app_url="http://127.0.0.1:9/orders")  # never sent
+    [refusal] = runner.plan("rolling-update", settings).refusals
     assert cause in refusal
 
 

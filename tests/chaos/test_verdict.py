@@ -152,7 +152,7 @@ def test_a_starved_experiment_is_repeated_and_audited_once(
 ) -> None:
     starved = replace(PASSING, starvation="starved", targets=(replace(APP, verdict=UNKNOWN),))
     monkeypatch.setattr(run, "_attempt", Mock(side_effect=[(*attempt(starved), None), (*second, None)]))
-    audits = Mock(after=lambda _: checked("audits", True, "nothing new"))
+    audits = Mock(after=lambda *_: checked("audits", True, "nothing new"))
     result = run.run(Mock(), Mock(), Mock(), audits=audits)
     assert (result.verdict, [check.name for check in result.checks]) == (verdict, [note, "audits"])
     audits.before.assert_called_once()

@@ -14,6 +14,7 @@ PROSE = re.compile(r"(\w+_)?(reason|remedy|message|summary)|what|risk|doubt")
 SEARCHES = ("startswith", "endswith", "removeprefix", "removesuffix", "find", "index", "count")
 KUBERNETES_CODE = re.compile(r"([A-Z]+[a-z]+)+")  # the `reason` of a condition, such as CrashLoopBackOff
 NOT_OUR_PROSE = {
+    "health.py": {"container.state.waiting.reason"},
     # Other programs have no code for these.
     "bounded_yaml.py": {"message"},
     "programs.py": {"message"},

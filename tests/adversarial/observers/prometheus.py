@@ -100,7 +100,9 @@ class PrometheusHarness:
         node = msgspec.convert({"metadata": {"name": "worker-1"}, "status": {"addresses": []}}, Node)
         run: Any = SimpleNamespace(
             settings=SimpleNamespace(prometheus_url=self.prometheus.address),
-            context=SimpleNamespace(cluster=None, nodes=lambda: [node], app_namespace="reference", app_name="web"),
+            context=SimpleNamespace(
+                cluster=None, nodes=lambda: [node], app_namespace="reference", app_name="web", only_pods=False
+            ),
             profile=profiles.load("lab"),
             clock=SimpleNamespace(to_unix_time=lambda monotonic: monotonic + DAY),
             times=FaultTimes(injected=INJECTED, healthy=HEALTHY),

@@ -68,6 +68,12 @@ def test_a_required_label_can_be_set_but_none_that_a_service_selects(api: FakeAp
         admitted(context)
 
 
+def test_dry_run_predicts_that_the_pods_files_are_rejected(api: FakeApi, context: ExperimentContext) -> None:
+    api.admit = lambda method, path, body: "no-more" if path.endswith("/configmaps") else ""
+    with pytest.raises(KeptOutError, match="no-more"):
+        startup.dry_run(context, Profile())
+
+
 def test_resources_stay_within_all_limit_ranges() -> None:
     bounds = [{"min": {"memory": "64M"}, "max": {"cpu": "100m"}}, {"maxLimitRequestRatio": {"cpu": "3"}}]
     assert resources_within(bounds) == {
@@ -143,7 +149,6 @@ def test_a_sidecar_that_is_never_ready_is_named_and_its_pod_removed(
     ("fault", "rejected"),
     [
         ("pod-kill", PODS),
-        ("pod-kill", "/api/v1/namespaces/evenkeel/configmaps"),
         ("rolling-update", WEB),
         ("webhook-dead", OWN_PODS),
         ("pod-cut-off", "/api/v1/namespaces/evenkeel-nodes/pods"),
