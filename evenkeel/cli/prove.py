@@ -70,7 +70,7 @@ def prove(
     Exit code 5: something was refused, not measured or not confirmed.
     """
     from evenkeel.chaos.prove.plan_run import PlanRun
-    from evenkeel.chaos.prove.scope import Scope, with_widest_access
+    from evenkeel.chaos.prove.scope import Scope, with_widest_access, within_rights
     from evenkeel.cli import prove_runner
     from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -90,6 +90,7 @@ def prove(
         if service:
             qualified = f"{settings.namespace}/{service}" if settings.namespace and "/" not in service else service
             scope = Scope(service=qualified, columns=columns)
+            settings = within_rights(settings, scope)
         else:
             scope = Scope(namespaces=[settings.namespace], columns=columns)
             settings = with_widest_access(settings, scope)

@@ -42,7 +42,7 @@ def test_a_fault(chaos, fault):
         block.wait_for_recovery()
 
 def test_a_patch(chaos):
-    with chaos.patched("statefulset/{0}/api", dict(spec=dict(template=dict(metadata=dict(labels=dict(a="b")))))):
+    with chaos.patched("deployment/{0}/web", dict(spec=dict(template=dict(metadata=dict(labels=dict(a="b")))))):
         pass
 """
 

@@ -83,6 +83,20 @@ def with_widest_access(settings: Settings, scope: Scope) -> Settings:
     return settings if not _may_leave_namespace(settings) or scope.stays_inside else replace(settings, namespace="")
 
 
+def within_rights(settings: Settings, scope: Scope) -> Settings:
+    """Return settings that are confined to the service's namespace, if the account can't read the others.
+
+    Raises:
+        ClusterError: The cluster can't be opened.
+    """
+    if settings.namespace or "/" not in scope.service:
+        return settings
+    rest = Rest.for_cluster(settings.open_cluster())
+    refusals = preflight.require_permissions(rest, preflight.allow("list", "services"))
+    is_forbidden = any(refusal.object == preflight.ACCOUNT for refusal in refusals)
+    return replace(settings, namespace=scope.home_namespaces[0]) if is_forbidden else settings
+
+
 def rights_advice(settings: Settings, scope: Scope, application: Application) -> str:
     """Return the one reason for all that the run may not do, with the remedy. Raises `ClusterError`."""
     if scope.service and settings.namespace and _may_leave_namespace(settings):
