@@ -51,6 +51,12 @@ rules:
     resources: [apiservices]
     resourceNames: [v1beta1.metrics.k8s.io]
     verbs: [get]
+  - apiGroups: ["apps"]
+    resources: [daemonsets]
+    verbs: [get]
+  - apiGroups: ["apps"]
+    resources: [statefulsets]
+    verbs: [get]
   - apiGroups: ["discovery.k8s.io"]
     resources: [endpointslices]
     verbs: [list]
@@ -157,9 +163,6 @@ rules:
     resources: [pods/exec]
     verbs: [create]
   - apiGroups: ["apps"]
-    resources: [daemonsets]
-    verbs: [get]
-  - apiGroups: ["apps"]
     resources: [deployments]
     verbs: [list]
   - apiGroups: ["apps"]
@@ -204,9 +207,6 @@ rules:
   - apiGroups: ["apps"]
     resources: [replicasets]
     verbs: [delete, get, list]
-  - apiGroups: ["apps"]
-    resources: [statefulsets]
-    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -39,6 +39,12 @@ rules:
     resources: [apiservices]
     resourceNames: [v1beta1.metrics.k8s.io]
     verbs: [get]
+  - apiGroups: ["apps"]
+    resources: [daemonsets]
+    verbs: [get]
+  - apiGroups: ["apps"]
+    resources: [statefulsets]
+    verbs: [get]
   - apiGroups: ["discovery.k8s.io"]
     resources: [endpointslices]
     verbs: [list]
@@ -112,9 +118,6 @@ rules:
     resources: [services]
     verbs: [get]
   - apiGroups: ["apps"]
-    resources: [daemonsets]
-    verbs: [get]
-  - apiGroups: ["apps"]
     resources: [deployments]
     verbs: [list]
   - apiGroups: ["apps"]
@@ -162,9 +165,6 @@ rules:
   - apiGroups: ["apps"]
     resources: [replicasets]
     verbs: [delete, get, list]
-  - apiGroups: ["apps"]
-    resources: [statefulsets]
-    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

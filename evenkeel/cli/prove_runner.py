@@ -82,6 +82,8 @@ def measure(plan_run: PlanRun, writer: RunWriter) -> tuple[int, str]:
     except ENDING_ERRORS as error:
         stop_reason = f"the run ended early: {error}"
         writer.run.problems.append(stop_reason)
+        if isinstance(error, KeptOutError):  # its advice is long
+            stop_reason = "the cluster keeps the probe pods out; see the warning"
     with exit_on_error(OSError, hint=WRITE_HINT):
         planned = _add_results(writer, plan_run, plan_run.untested(stop_reason))
     scope = plan_run.scope
@@ -101,6 +103,8 @@ def _gap_lines(plan_run: PlanRun) -> str:
 def _show_plan(plan_run: PlanRun) -> None:
     text = prove_text.plan_text(plan_run.plan, plan_run.dry_runs(), plan_run.scope.name, _namespace_prefix(plan_run))
     _echo(text + _gap_lines(plan_run) + "\n")
+    if advice := plan_run.isolation_advice():
+        _echo(advice + "\n")
     if plan_run.plan.faults and (
         lines := services.untested_lines(plan_run.services(expected=True), _namespace_prefix(plan_run))
     ):

@@ -59,6 +59,7 @@ class FakeApi:
         self.requests: set[tuple[str, str]] = set()  # every method and path
         self.version = 1000
         self.forbidden: set[str] = set()  # "delete pods"
+        self.unreadable: set[str] = set()  # paths
         self.revoked: set[str] = set()  # Authorization headers that get a 401
         self.callers: set[tuple[str, str]] = set()  # every User-Agent and Authorization
         self.down = False  # answers nothing but 503
@@ -146,6 +147,8 @@ class FakeApi:
         if path.endswith("selfsubjectaccessreviews"):
             attributes = body["spec"]["resourceAttributes"]
             return 201, {"status": {"allowed": f"{attributes['verb']} {attributes['resource']}" not in self.forbidden}}
+        if path in self.unreadable:
+            return 403, {"message": "forbidden"}
         if method != "GET" and (rejection := self.admit(method, path, body)):
             return 403, {"message": rejection}
         if method != "GET" and "dryRun" in query:

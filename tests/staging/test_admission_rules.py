@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 from evenkeel.base.result.plan import Omission
 from evenkeel.kube.clusters.nodes.shells.pod import NAMESPACE as NODE_PODS
 from tests.staging.applications import admission_rule, manifest, service
@@ -54,4 +56,24 @@ def test_the_advice_on_a_required_label_and_on_a_quota_leads_to_a_pass(staging: 
 
     quota(3 + 2)
     done = staging.prove(*options, "--allow-disruption", policy=policy)
+    assert done.code == 0, done.output
+
+
+def test_the_dry_run_predicts_that_a_quota_refuses_the_lease(staging: Staging) -> None:
+    staging.apply(manifest("v1", "ResourceQuota", "team", spec={"hard": {"count/leases.coordination.k8s.io": 0}}))
+    staging.deploy(*service("web"))
+    staging.use_role()
+    plan = staging.prove(f"-n{staging.name}", "--scenario=pod", "--dry-run")
+    assert (plan.code, "exceeded quota" in plan.output) == (5, True), plan.output
+
+
+def test_the_advice_on_a_policy_that_denies_all_ingress_leads_to_a_pass(staging: Staging) -> None:
+    staging.deploy(*service("web"))
+    staging.apply(manifest("networking.k8s.io/v1", "NetworkPolicy", "deny", spec={"podSelector": {}}))
+    staging.use_role()
+    options = f"-n{staging.name}", "--scenario=pod"
+    plan = staging.prove(*options, "--dry-run")
+    advised, _ = json.JSONDecoder().raw_decode(plan.output, plan.output.index('{"apiVersion"'))
+    staging.apply(advised)
+    done = staging.prove(*options, "--allow-disruption")
     assert done.code == 0, done.output

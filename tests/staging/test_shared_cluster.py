@@ -1,4 +1,4 @@
-"""Eight conditions of a staging cluster that other people use too."""
+"""The conditions of a staging cluster that other people use too."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from itertools import groupby
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, WeaknessKind
+from evenkeel.base.result.services import Evidence
 from tests.lab.waiting import wait
 from tests.staging import applications
 from tests.staging.applications import UID, admission_rule, manifest, pod_spec, service
@@ -24,15 +25,31 @@ def measured(done: Finished) -> set[tuple[str, Scenario | None]]:
 
 
 def test_a_service_that_turns_strangers_away_is_tested_only_with_a_login(staging: Staging) -> None:
-    staging.deploy(*service("login", mode="login"), *service("mtls", mode="mtls", probe={"port": 9090}))
+    staging.deploy(
+        *service("login", mode="login"),
+        *service("form", mode="form"),
+        *service("mtls", mode="mtls", probe={"port": 9090}),
+    )
     staging.use_role()
     done = staging.prove(f"-n{staging.name}", *KILL)
     assert done.code == 5, done.output
+    assert [result.evidence for result in done.run.services] == [Evidence.REACHABLE] * 3
 
     probes = {f"{staging.name}/login": [{"path": "/", "headers": {"Authorization": "x"}}]}
     done = staging.prove(f"{staging.name}/login", *KILL, policy={"probes": probes})
     assert done.code == 1, done.output
     assert [weakness.kind for weakness in done.run.plan.weaknesses] == [WeaknessKind.READY_TOO_EARLY]
+
+
+def test_a_second_http_port_is_measured_too(staging: Staging) -> None:
+    web = service("web", mode="two-ports")
+    web[1]["spec"]["ports"].insert(0, {"name": "http-static", "port": 9090})
+    staging.deploy(*web)
+    staging.use_role()
+    done = staging.prove(f"-n{staging.name}", *KILL)
+    assert done.code == 1, done.output
+    [weakness] = done.run.plan.weaknesses
+    assert (weakness.kind, "GET / on port 80" in weakness.test) == (WeaknessKind.READY_TOO_EARLY, True)
 
 
 def test_default_requests_have_the_headers_of_the_readiness_probe(staging: Staging) -> None:
@@ -93,6 +110,22 @@ def test_an_unrelated_cordon_neither_fails_nor_stops_a_fault(staging: Staging) -
     assert done.code == 0, done.output
     done = staging.prove(web, "--scenario=pod", "--dry-run")
     assert done.code == 0, done.output
+
+
+def test_the_role_edit_does_not_strand_a_pod_that_is_tied_to_a_cordoned_node(staging: Staging) -> None:
+    *_, open_node, cordoned = (node.name for node in staging.cluster.nodes() if node.role != "control-plane")
+    web, db = service("web"), service("db", kind="StatefulSet")
+    pod_spec(web)["nodeSelector"] = {"kubernetes.io/hostname": open_node}
+    pod_spec(db)["nodeSelector"] = {"kubernetes.io/hostname": cordoned}
+    staging.deploy(*web, *db)
+    staging.cleanup.callback(staging.kubectl, "uncordon", cordoned)
+    staging.kubectl("cordon", cordoned)
+    staging.use_role()
+    before = staging.pod_uids("db")
+    done = staging.prove(f"-n{staging.name}", *KILL, "--accept-outage")
+    assert (done.code, measured(done)) == (5, {("web", Scenario.POD)}), done.output
+    assert staging.pod_uids("db") == before
+    assert not staging.kubectl("get", "pods", "--field-selector=status.phase=Pending", "-oname")
 
 
 def test_the_role_edit_kills_and_rolls_out_everything_in_a_restricted_namespace(staging: Staging) -> None:

@@ -43,8 +43,8 @@ class NamedEdge(msgspec.Struct, frozen=True):
 
     caller: Application
     dependency: ServiceName | Address
-    observed_with: tuple[str, ...] = ()
-    """For an IP address from traffic, which stands for an unknown name: all known dependencies of the caller."""
+    observed_with: tuple[Address, ...] = ()
+    """For an IP address from traffic, which stands for an unknown name: the addresses that are disturbed with it."""
 
 
 class CallerPod(msgspec.Struct, frozen=True):
@@ -65,7 +65,7 @@ class ResolvedEdge(msgspec.Struct, frozen=True):
     pods: tuple[CallerPod, ...]
     destinations: tuple[Destination, ...]
     workload_digest: str
-    observed_with: tuple[str, ...] = ()  # as in `NamedEdge`
+    observed_with: tuple[Address, ...] = ()  # as in `NamedEdge`
 
     def __str__(self) -> str:
         return f"{self.caller} -> {self.dependency}"

@@ -157,7 +157,7 @@ class ExperimentContext(msgspec.Struct):
         targets = [] if self.edges else [app for app in self.applications if app not in self.bystanders]
         pods = [pod for app in targets if app.kind != application.DAEMON_SET for pod in self.about(app).app_pods()]
         has_spare = any(node.ready and node.schedulable for node in state.nodes)
-        needed = {pod.spec.node_name for pod in pods if pod.ready and (_has_placement_rules(pod) or not has_spare)}
+        needed = {pod.spec.node_name for pod in pods if pod.ready and (may_need_its_node(pod) or not has_spare)}
         return ClusterState(nodes=[node for node in state.nodes if node.name in needed], control_plane=[])
 
     def health_problems(self) -> list[str]:
@@ -198,12 +198,16 @@ class ExperimentContext(msgspec.Struct):
         return [f"{app} has not finished its rollout"] if is_rolling_out(workload) else []
 
 
-def _has_placement_rules(pod: Pod) -> bool:
+def may_need_its_node(pod: Pod) -> bool:
+    """Return whether a Ready pod has a volume or a placement rule that may keep its replacement off other nodes."""
+    if not pod.ready or (pod.controller and pod.controller.kind == application.DAEMON_SET):  # it tolerates a cordon
+        return False
     spec = pod.spec
+    has_selector = bool((spec.node_selector or {}).keys() - {"kubernetes.io/os"})
     has_claim = any(volume.persistent_volume_claim for volume in spec.volumes or ())  # its volume may be local
     affinities = spec.affinity.node_affinity, spec.affinity.pod_affinity, spec.affinity.pod_anti_affinity
     must_spread = any(rule.when_unsatisfiable == "DoNotSchedule" for rule in spec.topology_spread_constraints or ())
-    return has_claim or must_spread or bool(spec.node_selector) or any(rule and rule.required for rule in affinities)
+    return has_claim or must_spread or has_selector or any(rule and rule.required for rule in affinities)
 
 
 def targeted(context: ExperimentContext) -> list[ExperimentContext]:

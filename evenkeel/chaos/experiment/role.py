@@ -22,7 +22,7 @@ from evenkeel.chaos.context.application import (
 from evenkeel.chaos.experiment.steps.preparation import NODE_POD_PERMISSIONS, common_permissions
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.safety import blast_radius
+from evenkeel.chaos.safety import blast_radius, staged_updates
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
 from evenkeel.kube.clusters.cluster import Capability
 from evenkeel.kube.clusters.namespace import check_name
@@ -75,7 +75,8 @@ def _cluster_permissions(faults: Sequence[Fault], applications: Sequence[Applica
     for fault in faults:
         needed.update(fault_permissions(fault.requirements.permissions, applications))
         needed.update(NODE_POD_PERMISSIONS if fault.requirements.capabilities else ())
-        needed.update(blast_radius.PERMISSIONS if reaches_other_namespaces(fault) else ())
+        if reaches_other_namespaces(fault):
+            needed.update(blast_radius.PERMISSIONS, staged_updates.PERMISSIONS)
     return needed
 
 

@@ -35,6 +35,8 @@ class Disruption:
     """A function that returns the sets of pods that fail at the same time. It may raise `ClusterError`."""
     namespaces: Callable[[Victim], Collection[str]] = victim_namespaces
     """A function that returns the namespaces that the fault changes. Disruption must be permitted in each."""
+    may_delete_pods: bool = True
+    """Whether pods may be deleted even if `footprints` can't tell which."""
     only_pods: bool = False
     """Whether nodes and the control plane are left alone, although the fault needs rights beyond one namespace."""
     total_loss: str = ""

@@ -11,6 +11,7 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.chaos.prove import causes, control_group, durations
+from evenkeel.chaos.prove.experiments import possible_aliases
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.chaos.result import FAIL, PASS, Result
@@ -27,6 +28,7 @@ class Caveat(Enum):
     OTHER_PORTS = auto()
     PROBE_NOT_AWAITED = auto()
     NO_CRASH = auto()
+    SHARED_PORT = auto()
 
 
 def omission(
@@ -98,6 +100,8 @@ def caveats(application: Application, trial: Trial, subject: Subject) -> Iterato
         yield Caveat.OTHER_PORTS
     if subject.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service):
         yield Caveat.PROBE_NOT_AWAITED
+    if subject.stage and len(possible_aliases(application, subject)) > 1:
+        yield Caveat.SHARED_PORT
     if subject.scenario is Scenario.POD:
         yield Caveat.NO_CRASH
 

@@ -109,10 +109,20 @@ def prepare(
 
 def _edge(application: Application, subject: Subject) -> NamedEdge:
     edge = edge_to(application.services[subject.service].app, application.call(subject).reference)
-    if isinstance(edge.dependency, Address) and is_ip_address(edge.dependency.host):
-        known = tuple(call.reference for call in application.calls if call.caller == subject.service)
-        return replace(edge, observed_with=known)
-    return edge
+    return replace(edge, observed_with=possible_aliases(application, subject))
+
+
+def possible_aliases(application: Application, subject: Subject) -> tuple[Address, ...]:
+    """Return all IP addresses that the caller uses on the dependency's port; none if the dependency has a name.
+
+    They may belong to one host, in which case a fault on one of them would only move the calls to another.
+    """
+    caller = application.services[subject.service].app
+    calls = [call for call in application.calls if call.caller == subject.service and call.reference]
+    ends = {call.dependency: edge_to(caller, call.reference).dependency for call in calls}
+    nameless = {name: end for name, end in ends.items() if isinstance(end, Address) and is_ip_address(end.host)}
+    own = nameless.get(subject.dependency)
+    return tuple(address for address in nameless.values() if own and address.port == own.port)
 
 
 def _without_endpoints(application: Application, service: str, settings: Settings) -> Prepared:

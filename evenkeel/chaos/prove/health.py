@@ -11,8 +11,8 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext, desired
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import consent
 from evenkeel.chaos.result import parse_timestamp
-from evenkeel.chaos.safety import overlap, staged_updates
-from evenkeel.chaos.safety.blast_radius import Footprint, read_affected
+from evenkeel.chaos.safety import overlap
+from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest
@@ -85,13 +85,13 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
     """
     context = _context(settings, [app])
     pods = [pod for pod in context.app_pods() if not pod.metadata.deletion_timestamp]
+    radius = consent.of_footprints(
+        context, [Footprint(uids=[pod.metadata.uid], namespace=pod.namespace) for pod in pods]
+    )
     if overlaps := overlap.after_any_deletion(pods, pods):
         raise ClusterError(f"{app} was not restarted: {overlaps[0]}; scale it to zero and back yourself")
-    if staged := staged_updates.refusals(context.rest, pods):
-        raise ClusterError(f"{app} was not restarted: {staged[0]}")
-    confined = bool(context.cluster.confined_to)
-    footprints = [Footprint(uids=[pod.metadata.uid], namespace=pod.namespace) for pod in pods]
-    radius = consent.BlastRadius(read_affected(context.rest, footprints, confined=confined))
+    if radius.irreversible:
+        raise ClusterError(f"{app} was not restarted: {radius.irreversible[0]}")
     if consent.refusals(radius, settings, settings.load_profile(), disposable=context.cluster.disposable):
         raise ClusterError(f"{app} was not restarted, since that takes its only Ready pod; pass --accept-outage")
     for pod in sorted(pods, key=lambda pod: pod.ready):  # those that serve nothing first

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from evenkeel.base.profile.baseline import Debt
+from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import FAULT_KINDS, Cell, Row, Scenario
 from evenkeel.base.result.plan import Stage, Subject, Untested
 from evenkeel.chaos.context import application as workloads
@@ -49,6 +50,12 @@ class Service:
         namespace, _, name = self.row.workloads[0].partition(" ")[2].partition("/")
         service = self.row.name.partition("/")[2] if self.row.probed_as else ""
         return workloads.Application(self.kind, namespace, name, service)
+
+    @property
+    def is_isolated(self) -> bool:
+        """Whether it is down only because NetworkPolicies admit none of its clients."""
+        is_blocked = self.row.down_cause is not None and self.row.down_cause.code is CauseCode.BLOCKED_BY_NETWORK_POLICY
+        return is_blocked and self.kind in WORKLOAD_KINDS
 
     @property
     def unsupported_reason(self) -> str:

@@ -178,6 +178,10 @@ class PlanRun:
         """Return a warning about what may block the probe pods, if anything. Raises `KeptOutError` or `RestError`."""
         return self._traffic.dry_run()
 
+    def isolation_advice(self) -> str:
+        """Return how to admit the probe pods to the services that no client may reach. Raises `RestError`."""
+        return self._traffic.isolation_advice(self.estimates.application)
+
     def close(self) -> None:
         """Stop the clients, and remove their pods."""
         self._traffic.close()

@@ -13,6 +13,7 @@ from evenkeel.base.result.plan import Stage, Weakness
 from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove import durations, experiments
+from evenkeel.chaos.prove.experiments import possible_aliases
 from evenkeel.chaos.prove.model import Application, Service
 from evenkeel.chaos.prove.trial import STEADY_S, Sighting
 from evenkeel.report.plan import describe_weakness, remedy
@@ -136,9 +137,10 @@ def _fault(application: Application, sighting: Sighting, within: list[str]) -> l
     name, target = experiments.FAULTS[subject.kind]
     service = application.services[subject.service]
     if subject.kind in (Stage.SILENT, Stage.SLOW):
-        edge = f"{_app(service)}={application.call(subject).reference.removeprefix('Service ')}"
+        dependency = application.call(subject).reference.removeprefix("Service ")
+        edges = [f"{_app(service)}={end}" for end in possible_aliases(application, subject) or [dependency]]
         hold = f"time.sleep({_hold_s(sighting, service):.0f})"
-        return _block(f"{_call('fault', name, edges=[edge], target=target)} as fault", [hold, *within])
+        return _block(f"{_call('fault', name, edges=edges, target=target)} as fault", [hold, *within])
     hit = application.services[subject.dependency] if subject.kind is Stage.GONE else service
     fault = f"{_call('fault', name, app=_app(hit), target=target)} as fault"
     if subject.kind is not Stage.AWAY_AT_START:

@@ -98,7 +98,9 @@ class Traffic:
         progress.report("starting the clients")
         warm_at = time.monotonic() + WARM_UP_S
         choice = service_requests.requests_for(self.context, self._profile)
-        self.targets = service_requests.as_real_clients(choice.targets)
+        # A further port may belong to a Service that also selects other workloads, and so is not tested.
+        own = [target for target in choice.targets if not target.further_port or target.service in self._rows]
+        self.targets = service_requests.as_real_clients(own)
         self.keep_sending()
         assert self._sender is not None
         sent = service_requests.first_responses(self._sender, max(HANG_S + 2, warm_at - time.monotonic()))
@@ -136,6 +138,14 @@ class Traffic:
         """Return a warning about what may block the probe pods, if anything. Raises `KeptOutError` or `RestError`."""
         context = replace(self.context, internal_routes=service_requests.allowed_routes(self._profile))
         return startup.dry_run(context, self._profile)
+
+    def isolation_advice(self, application: Application) -> str:
+        """Return how to admit the probe pods to the services that NetworkPolicies close to all. Raises `RestError`."""
+        context = replace(
+            self.context, applications=[service.app for service in application.services.values() if service.is_isolated]
+        )
+        candidates = placements.candidates(context, ()) if context.applications else []
+        return startup.network_advice(context, candidates[0]) if candidates else ""
 
     def close(self) -> None:
         """Stop all clients, and remove their pods."""

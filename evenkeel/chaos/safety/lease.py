@@ -17,6 +17,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.safety import run_namespace
 from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.chaos.safety.run_namespace import NAMESPACE, created_by_a_run
+from evenkeel.kube.admission import DRY_RUN
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.cluster import VersionedLease
 from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path, retry_on_conflict
@@ -70,6 +71,10 @@ class RunLease:
             self._renewal_thread = threading.Thread(target=self._renew, name="lease-renewal", daemon=True)
             self._renewal_thread.start()
 
+    def dry_run(self) -> None:
+        """Raise `RestError` if the Lease can't be created now."""
+        self._write("POST", resource_path(_LEASES, self._namespace), query=DRY_RUN)
+
     def _take_existing(self) -> None:
         lease = self._rest.get(self._path, VersionedLease)
         if lease.spec.holder_identity not in (None, "", self._holder):
@@ -98,7 +103,15 @@ class RunLease:
         while not self._ended.wait(RENEW_INTERVAL_S) and self.renew():
             pass
 
-    def _write(self, method: str, path: str, version: str = "", *, timeout_s: float = TIMEOUT_S) -> None:
+    def _write(
+        self,
+        method: str,
+        path: str,
+        version: str = "",
+        *,
+        query: dict[str, str] | None = None,
+        timeout_s: float = TIMEOUT_S,
+    ) -> None:
         """Write the Lease. `version` is the resourceVersion that was read, so only one competing run succeeds."""
         spec = {
             "holderIdentity": self._holder,
@@ -112,7 +125,7 @@ class RunLease:
             **({"resourceVersion": version} if version else {}),
         }
         body = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata, "spec": spec}
-        self._rest.request(method, path, body=body, timeout_s=timeout_s)
+        self._rest.request(method, path, query, body, timeout_s=timeout_s)
 
 
 def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from functools import cache
-from http import HTTPStatus
 from typing import Any
 
-from evenkeel.chaos.safety.preflight import Refusal
+from evenkeel.chaos.safety.preflight import Permission, Refusal
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.unstructured import mapping, text
+
+PERMISSIONS = (Permission("get", "statefulsets", "apps"), Permission("get", "daemonsets", "apps"))
 
 
 def refusals(rest: Rest, pods: Iterable[Pod]) -> list[Refusal]:
@@ -21,12 +22,7 @@ def refusals(rest: Rest, pods: Iterable[Pod]) -> list[Refusal]:
 
     @cache
     def read(kind: str, namespace: str, name: str) -> dict[str, Any]:
-        try:
-            return rest.find(resource_path(f"apps/v1/{kind.lower()}s", namespace, name), dict) or {}
-        except RestError as error:
-            if error.status != HTTPStatus.FORBIDDEN:  # the role for node faults reads only the pods of other teams
-                raise
-            return {}
+        return rest.find(resource_path(f"apps/v1/{kind.lower()}s", namespace, name), dict) or {}
 
     found = []
     for pod in pods:

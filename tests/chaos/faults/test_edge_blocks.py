@@ -108,14 +108,14 @@ def test_one_dropped_packet_proves_nothing_if_a_name_gets_another_address(chaos:
         assert (reaches(EXTERNAL), reaches(NEW_EXTERNAL)) == (False, True)
 
 
-def test_an_observed_address_may_have_changed_too(
+def test_observed_addresses_are_blocked_together_and_may_have_changed_too(
     settings: Settings, reaches: Reaches, request: pytest.FixtureRequest
 ) -> None:
     [edge] = edges.parse([TO_ADDRESS])
-    edge = structs.replace(edge, observed_with=(f"{EXTERNAL}:80", f"{ENDPOINT}:80"))
+    edge = structs.replace(edge, observed_with=(edges.Address(EXTERNAL, 80), edges.Address(ENDPOINT, 80)))
     chaos = Chaos(structs.replace(settings, accept_outage=True, edges=[edge]), request)
     with pytest.raises(Failed, match=NEW_EXTERNAL), chaos.fault("dependency-block"):
-        assert (reaches(EXTERNAL), reaches(ENDPOINT), reaches(NEW_EXTERNAL)) == (False, True, True)
+        assert (reaches(EXTERNAL), reaches(ENDPOINT), reaches(NEW_EXTERNAL)) == (False, False, True)
 
 
 @pytest.mark.parametrize(("edge", "other"), [(TO_NAME, CLUSTER_IP), (TO_ADDRESS, NEW_EXTERNAL)])

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import json
+from pathlib import Path
+
 import pytest
 from msgspec.structs import replace
 
@@ -9,15 +12,31 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from tests.chaos.fake_api import PODS, FakeApi
 
+STATEFUL_SET = "/apis/apps/v1/namespaces/reference/statefulsets/web"
 
-@pytest.mark.parametrize("fault", ["pod-kill", "node-drain"])
-@pytest.mark.parametrize(("revision", "is_refused"), [("old", True), ("new", False)])
-def test_a_pod_that_on_delete_holds_back_is_not_replaced_despite_consent(
-    api: FakeApi, settings: Settings, fault: str, revision: str, is_refused: bool
-) -> None:
-    workload = {"spec": {"updateStrategy": {"type": "OnDelete"}}, "status": {"updateRevision": "new"}}
-    api.objects["/apis/apps/v1/namespaces/reference/statefulsets/web"] = workload
+
+def run_revision(api: FakeApi, revision: str) -> None:
+    api.objects[STATEFUL_SET] = {"spec": {"updateStrategy": {"type": "OnDelete"}}, "status": {"updateRevision": "new"}}
     for pod in api.list_objects(PODS):
         pod["metadata"]["ownerReferences"][0]["kind"] = "StatefulSet"
         pod["metadata"]["labels"]["controller-revision-hash"] = revision
+
+
+@pytest.mark.parametrize("fault", ["pod-kill", "node-drain", "unknown-effect.json"])
+@pytest.mark.parametrize(("revision", "is_refused"), [("old", True), ("new", False)])
+def test_a_pod_that_on_delete_holds_back_is_not_replaced_despite_consent(
+    api: FakeApi, settings: Settings, tmp_path: Path, fault: str, revision: str, is_refused: bool
+) -> None:
+    if runner.names_file(fault):
+        provider = {"type": "process", "path": "true"}
+        method = [{"type": "action", "name": "disrupt", "provider": provider}]
+        fault = str(tmp_path / fault)
+        Path(fault).write_text(json.dumps({"title": "own", "description": "own", "method": method}))
+    run_revision(api, revision)
     assert bool(runner.plan(fault, replace(settings, accept_outage=True)).refusals) == is_refused
+
+
+def test_no_consent_lets_a_pod_be_replaced_whose_statefulset_is_unreadable(api: FakeApi, settings: Settings) -> None:
+    run_revision(api, "new")
+    api.unreadable.add(STATEFUL_SET)
+    assert runner.plan("pod-kill", replace(settings, accept_outage=True)).refusals

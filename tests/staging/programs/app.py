@@ -1,6 +1,6 @@
 """A web server whose $MODE says how it treats strangers. It calls $API_URL twice a second, if that is set.
 
-In the modes `login` and `mtls`, it gives its real users 503 for a while after its start.
+In the modes `login`, `form`, `mtls` and `two-ports`, it gives its real users 503 for a while after its start.
 """
 
 import os
@@ -12,7 +12,7 @@ from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 MODE = os.environ["MODE"]
-WARM_AT = time.monotonic() + (12 if MODE in ("login", "mtls") else 0)
+WARM_AT = time.monotonic() + (12 if MODE in ("login", "form", "mtls", "two-ports") else 0)
 PORT, MANAGEMENT_PORT = 8080, 9090
 
 
@@ -22,13 +22,14 @@ class Handler(BaseHTTPRequestHandler):
     def log_message(self, *_: object) -> None:
         pass
 
-    def answer(self, status: int) -> None:
+    def answer(self, status: int, body: bytes = b"") -> None:
         self.send_response(status)
         if status == 302:
             self.send_header("Location", "/login")
-        self.send_header("Content-Length", "0")
+        self.send_header("Content-Length", str(len(body)))
         self.send_header("Connection", "close")
         self.end_headers()
+        self.wfile.write(body)
 
     def do_GET(self) -> None:
         is_stranger = "Authorization" not in self.headers
@@ -42,6 +43,8 @@ class Handler(BaseHTTPRequestHandler):
             self.answer(200)
         elif MODE == "login" and is_stranger:
             self.answer(302)
+        elif MODE == "form" and is_stranger:
+            self.answer(200, b"<p>Welcome</p>" * 2000 + b'<input type="password">')
         else:
             self.answer(503 if time.monotonic() < WARM_AT else 200)
 

@@ -12,6 +12,7 @@ from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.kube.tls import Tls
 
 STOP_COMMAND = b"stop\n"  # the last line of a prober's standard input
+ON_PORT = " on port "  # in the description of a request
 TIMEOUT_S = 1.0  # Kubernetes' own objective for mutating calls
 REFERENCE = "reference"  # a kind of target that no fault affects; its failures are the measuring machine's
 LONG_TIMEOUT = "long-timeout"  # a kind of target that repeats another one, to find out whether it hangs
@@ -51,12 +52,13 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     outside: bool = False  # it is sent from this machine, and not from a probe pod
     from_profile: bool = False  # it must be sent, and its request may hold secrets
     service_proxy: bool = False  # it passes through the API server, so it also fails when that does
+    further_port: int = 0  # its port, if that is not the main one; it can then fail a service, but never tests it
     example: dict[str, Any] = {}  # an entry of the policy's `probes` for the same port, without secrets
 
     @property
     def is_real(self) -> bool:
         """Return whether it asks for more than a connect or a health check. `Sent.is_served` judges the response."""
-        return self.functional or (self.protocol == "http" and self.probe == self.request)
+        return self.functional or (self.protocol == "http" and self.probe == self.request and not self.further_port)
 
     @property
     def protocol(self) -> str:
@@ -79,7 +81,7 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
                 return "gRPC health check" if self.path == "/" else f"gRPC health check of {self.path[1:]}"
             case "dns":
                 return "DNS lookup"
-        return f"{self.method} {self.path}"
+        return f"{self.method} {self.path}" + (f"{ON_PORT}{self.further_port}" if self.further_port else "")
 
     @property
     def public(self) -> Target:

@@ -201,7 +201,8 @@ class Client:
             return {obstacle.server for obstacle in obstacles} & {
                 network_policy.server_of(target)
                 for target in self.targets
-                if not any(sample.ok or 0 < sample.status < limit for sample in samples[target.name])
+                if not target.further_port
+                and not any(sample.ok or 0 < sample.status < limit for sample in samples[target.name])
             }
 
         wait_until(lambda: not silent(), BLOCKED_AFTER_S)

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes.routes import NODE_PLACEHOLDER
-from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.pod import Container, Pod
 
 PROXY_NAMES = ("istio-proxy", "linkerd-proxy", "kuma-sidecar")
 PROXY_USERS = (1337, 2102, 5678)  # their traffic bypasses the proxy
@@ -20,8 +20,16 @@ OPT_IN_ANNOTATIONS = ("sidecar.istio.io/inject", "linkerd.io/inject")
 def is_member(pod: Pod) -> bool:
     """Return whether a proxy takes over the pod's connections. A gateway, which is only a proxy, is no member."""
     containers = pod.spec.running_containers
-    has_sidecar = len(containers) > 1 and any(container.name in PROXY_NAMES for container in containers)
+    is_redirected = any(map(_may_redirect, pod.spec.init_containers or ()))  # as other meshes do, such as Consul's
+    has_sidecar = len(containers) > 1 and (
+        is_redirected or any(container.name in PROXY_NAMES for container in containers)
+    )
     return has_sidecar or pod.annotations.get("ambient.istio.io/redirection") == "enabled"
+
+
+def _may_redirect(container: Container) -> bool:
+    capabilities = container.security_context and container.security_context.capabilities
+    return capabilities is not None and "NET_ADMIN" in (capabilities.add or ())
 
 
 def opt_ins(entries: Mapping[str, str], keys: tuple[str, ...]) -> dict[str, str]:

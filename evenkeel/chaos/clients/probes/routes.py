@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import Any
 
@@ -50,9 +50,31 @@ def default_targets(
 
 
 def pages(rest: Rest, app: Application, wanted: Sequence[str], path: str = "/") -> list[Target]:
-    """Return a GET request for each route in `wanted` to a port that is said to speak HTTP. Raises `RestError`."""
+    """Return a GET request for each route in `wanted` to the main port, and then one to each further HTTP port.
+
+    Raises:
+        RestError: Services or workloads can't be read.
+    """
     targets = _on_each_route(rest, app, wanted, partial(_page, path))
-    return [target for target in targets if not app.service or target.service == f"{app.namespace}/{app.service}"]
+    main = [target for target in targets if not app.service or target.service == f"{app.namespace}/{app.service}"]
+    return main and [*main, *_further_pages(rest, app, wanted, path, main[0])]
+
+
+def _further_pages(rest: Rest, app: Application, wanted: Sequence[str], path: str, main: Target) -> Iterator[Target]:
+    services, template = _services(rest, app)
+    ports = [(service, port) for service in services for port in _tcp_ports(service)]
+    covered = {
+        health.port_number(port.target, template)
+        for service, port in ports
+        if (f"{app.namespace}/{service.name}", port.port) == (main.service, main.example["port"])
+    }
+    for service, port in ports:
+        number = health.port_number(port.target, template)
+        if number not in covered and (request := _page(path, [port], template)):
+            for target in list(_by_route(app, service, template, request, wanted).values())[:1]:
+                covered.add(number)
+                further = msgspec.structs.replace(target, name=f"{target.name}:{port.port}", further_port=port.port)
+                yield health.classify_target(further, template, by_user=False)
 
 
 _Request = tuple[ServicePort, health.HealthCheck]
@@ -109,33 +131,48 @@ def _on_each_route(
     choose: Callable[[Sequence[ServicePort], PodTemplate], _Request | None],
     expect: str = "",
 ) -> list[Target]:
+    services, template = _services(rest, app)
+    by_route: dict[str, Target] = {}
+    for service in services:
+        if (ports := _tcp_ports(service)) and (request := choose(ports, template)):
+            for route, target in _by_route(app, service, template, request, wanted).items():
+                by_route.setdefault(route, msgspec.structs.replace(target, expect=expect))
+    return [health.classify_target(target, template, by_user=False) for target in by_route.values()]
+
+
+def _services(rest: Rest, app: Application) -> tuple[list[Service], PodTemplate]:
+    """Return the Services that lead to the application, the named one first, and the template of its pods."""
     services = rest.items(resource_path("services", app.namespace), Service)
     template = application.workload(rest, app).spec.template
     selecting = [service for service in services if selects(service, template)]
     selecting.sort(key=lambda service: (service.name != app.service, service.name))
     if app.service and app.is_custom:  # its other Services may lead to other pods
         selecting = selecting[:1]
-    by_route: dict[str, Target] = {}
-    for service in selecting:
-        ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
-        if not ports or (chosen := choose(ports, template)) is None:
-            continue
-        port, request = chosen
-        for route, address in addresses(service, port, app.namespace, template).items():
-            if route in wanted and route not in by_route:
-                target = msgspec.structs.replace(
-                    DEFAULT_TARGET,
-                    name=f"{route} {app.namespace}/{service.name}",
-                    kind="app",
-                    application=str(app),
-                    service=f"{app.namespace}/{service.name}",
-                    url=f"{request.scheme}://{address}{request.path}",
-                    headers=request.headers,
-                    expect=expect,
-                    example=_example(port, template),
-                )
-                by_route[route] = health.classify_target(target, template, by_user=False)
-    return list(by_route.values())
+    return selecting, template
+
+
+def _tcp_ports(service: Service) -> list[ServicePort]:
+    return [port for port in service.spec.ports or () if port.protocol == "TCP"]
+
+
+def _by_route(
+    app: Application, service: Service, template: PodTemplate, request: _Request, wanted: Sequence[str]
+) -> dict[str, Target]:
+    port, check = request
+    return {
+        route: msgspec.structs.replace(
+            DEFAULT_TARGET,
+            name=f"{route} {app.namespace}/{service.name}",
+            kind="app",
+            application=str(app),
+            service=f"{app.namespace}/{service.name}",
+            url=f"{check.scheme}://{address}{check.path}",
+            headers=check.headers,
+            example=_example(port, template),
+        )
+        for route, address in addresses(service, port, app.namespace, template).items()
+        if route in wanted
+    }
 
 
 def selects(service: Service, template: PodTemplate) -> bool:

@@ -14,6 +14,7 @@ from evenkeel.chaos.history.calls import Call
 
 ROUTES = ("service", "headless")
 """The values of `inside` in the policy with which probe pods reach any Service."""
+LOGIN_PAGE = " (a login page)"  # ends the description of a probe
 EXAMPLE_PATH = "/YOUR/PATH"
 _ASKS_FOR_LOGIN = {HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN, HTTPStatus.FOUND, HTTPStatus.SEE_OTHER}
 _FROM_A_PROXY = {HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT}
@@ -67,12 +68,13 @@ def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> 
         return ServiceResult(
             name=name, evidence=Evidence.NOT_REACHED, detail=detail, suggested_policy={"inside": inside}
         )
+    main = [request for request in sent if request.target.example and not request.target.further_port]
     has_responded = any(request.has_response for request in sent)
     return ServiceResult(
         name=name,
         evidence=Evidence.REACHABLE if has_responded else Evidence.NOT_REACHED,
         detail=describe(sent) or "no request is sent to it",
-        suggested_policy=next((_suggested_policy(request) for request in sent if request.target.example), {}),
+        suggested_policy=_suggested_policy(main[0]) if main else {},
     )
 
 
@@ -93,11 +95,12 @@ def _response(calls: Sequence[Call]) -> str:
 def _suggested_policy(request: Sent) -> dict[str, Any]:
     probe = dict(request.target.example)
     statuses = {_status(call) for call in request.calls} - {0}
+    wants_login = statuses & _ASKS_FOR_LOGIN or request.target.probe.endswith(LOGIN_PAGE)
     if request.target.protocol == "http" and not statuses:  # no other request from a probe pod would get through
         probe = {"url": f"https://YOUR-INGRESS{EXAMPLE_PATH}"}
     elif statuses & _WRONG_HOST:
         probe["headers"] = {**probe.get("headers", {}), "Host": "YOUR-HOST"}
-    elif statuses & _ASKS_FOR_LOGIN and "service_proxy" not in probe:  # the API server forwards no credentials
+    elif wants_login and "service_proxy" not in probe:  # the API server forwards no credentials
         probe["bearer_token"] = {"env": "YOUR_TOKEN"}
     elif statuses and "path" in probe:
         probe["path"] = EXAMPLE_PATH

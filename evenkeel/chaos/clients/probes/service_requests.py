@@ -25,12 +25,12 @@ from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.config import ON_PORT, Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample, conclusive
 from evenkeel.chaos.clients.probes import client, placements, routes, startup, user_probes
 from evenkeel.chaos.clients.probes.client import Client
-from evenkeel.chaos.clients.probes.served import Sent
+from evenkeel.chaos.clients.probes.served import LOGIN_PAGE, Sent
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -48,6 +48,7 @@ LIFETIME_S = 3600.0  # the pods then end by themselves
 POLL_S = 0.5
 READ_TIMEOUT_S = 5.0
 KEPT_ALIVE = " (kept alive)"
+PASSWORD_FIELD = 'type="password"'
 WITH_COOKIES = " (with cookies)"
 
 
@@ -79,7 +80,8 @@ def requests_for(context: ExperimentContext, profile: Profile, warm_up_s: float 
     defined = user_probes.from_profile(context, profile)
     targets = [*defined.inside, *defined.outside]
     others = [app for app in context.applications if not any(_leads_to(target, app) for target in targets)]
-    pages = try_pages(context, [page for app in others if (page := _page(context, app))], warm_up_s)
+    guesses = {page.name: page for app in others for page in _pages(context, app)}
+    pages = try_pages(context, list(guesses.values()), warm_up_s)
     for app in others:
         targets += [page for page in pages.targets if _leads_to(page, app)] or _health_checks(context, app)[:1]
     return Choice(targets, pages.rejected)
@@ -97,9 +99,11 @@ def named_request(context: ExperimentContext, profile: Profile, request: str, wa
     if found := [each for each in (*defined.inside, *defined.outside) if each.request == request]:
         return found
     app = context.applications[0]
-    page = _page(context, app, request.removeprefix("GET ")) if request.startswith("GET /") else None
-    if page is not None:
-        found = try_pages(context, [page], warm_up_s).targets
+    path, _, port = request.removeprefix("GET ").partition(ON_PORT)
+    if request.startswith("GET /") and (pages := _pages(context, app, path)):
+        # What was a further port of the application can be the main one of the Service that is named now.
+        on_port = [page for page in pages if str(page.example["port"]) == port]
+        found = try_pages(context, (on_port if port else pages)[:1], warm_up_s).targets
     else:
         found = [each for each in _health_checks(context, app) if each.request == request]
     if not found:
@@ -113,10 +117,12 @@ def allowed_routes(profile: Profile) -> list[str]:
     return [route for route in allowed if route != routes.NODE_PORT or routes.SERVICE not in allowed]
 
 
-def _page(context: ExperimentContext, app: Application, path: str = "/") -> Target | None:
-    """Return a GET request to the application's Service, or None if no port of it is said to speak HTTP."""
+def _pages(context: ExperimentContext, app: Application, path: str = "/") -> list[Target]:
+    """Return one GET request to each port of the application that is said to speak HTTP."""
     pages = routes.pages(context.rest, app, context.internal_routes, path) if app.service else []
-    return replace(pages[0], name=pages[0].service, timeout_s=DEFAULT_TIMEOUT_S) if pages else None
+    named = [replace(page, name=page.service) for page in pages[:1]]
+    named += [replace(page, name=f"{page.service}:{page.further_port}") for page in pages if page.further_port]
+    return [replace(page, timeout_s=DEFAULT_TIMEOUT_S) for page in named]
 
 
 def _leads_to(target: Target, app: Application) -> bool:
@@ -137,12 +143,18 @@ def is_by_name(target: Target) -> bool:
 def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: float) -> Choice:
     """Choose those that succeed within `warm_up_s` seconds. From then on, a redirect in place of a page is a failure.
 
+    A page with a password field only shows that its service is reachable. A further port needs the main one.
+
     Raises:
         ClusterError: A request to the API failed, or no probe pod starts.
     """
     if not guesses:
         return Choice()
-    with sending(context, guesses) as sender:
+    # The probe pods return no bodies, but can look for a text in them.
+    searches = [
+        replace(guess, name=guess.name + LOGIN_PAGE, expect=PASSWORD_FIELD) for guess in guesses if guess.is_real
+    ]
+    with sending(context, [*guesses, *searches]) as sender:
         until = time.monotonic() + TRIAL_S
         wait_until(lambda: all(each.history.is_complete(until) for each in sender.series()), TRIAL_S + HANG_S + 1)
         trials: dict[str, list[Sample]] = {}
@@ -155,15 +167,18 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
             if not waiting:
                 break
             progress.report(f"waiting for {join_truncated(sorted(waiting))} to respond")
+        matched = {series.target.name for series in sender.series() if any(call.ok for call in series.history.calls)}
     working, rejected = [], []
     for guess in guesses:
         if (calls := trials[guess.name]) and all(call.ok for call in calls):
             statuses = [call.status // 100 * 100 for call in calls]
             timeout_s = min(HANG_S, max(guess.timeout_s, 4 * max(call.duration_s for call in calls)))
-            working.append(replace(guess, good_status=(min(statuses), max(statuses) + 99), timeout_s=timeout_s))
+            page = replace(guess, good_status=(min(statuses), max(statuses) + 99), timeout_s=timeout_s)
+            working.append(replace(page, probe=page.probe + LOGIN_PAGE) if page.name + LOGIN_PAGE in matched else page)
         else:
             rejected.append(Sent(guess, [call for call in calls if not call.ok]))
-    return Choice(working, rejected)
+    failing = {target.application for target, _ in rejected if not target.further_port}
+    return Choice([page for page in working if not (page.further_port and page.application in failing)], rejected)
 
 
 def first_responses(sender: Sender, warm_up_s: float) -> list[Sent]:

@@ -7,16 +7,20 @@ from collections.abc import Sequence
 import msgspec
 
 from evenkeel.base.profile import Profile, matches_any_glob
+from evenkeel.chaos.clients.probes import cordons
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.files.activities import is_namespace_name
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.safety import overlap, staged_updates
 from evenkeel.chaos.safety.blast_radius import AffectedService, Footprint, read_affected, read_pods
 from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import RestError
 
+UNKNOWN_RADIUS = "the blast radius is unknown"
 ADDON_SERVICE_PATTERNS = ("kube-system/*", "local-path-storage/*")  # installed by the provider of a disposable cluster
 
 
@@ -37,25 +41,50 @@ class BlastRadius(msgspec.Struct, frozen=True):
 
 
 def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> BlastRadius:
-    """Return the blast radius of `fault` on `victim`, together with that of other blocks. This only reads."""
+    """Return the blast radius of `fault` on `victim`, together with that of other blocks."""
     try:
-        footprints = fault.disruption.footprints(context, victim)
-        others = context.other_faults.footprints if context.other_faults else ()
-        confined = bool(context.cluster.confined_to)
-        services = read_affected(context.rest, footprints, others, confined=confined, under_test=context.app)
-        namespaces = {footprint.namespace for footprint in footprints}
-        pods = [pod for name in ([""] if "" in namespaces else namespaces) for pod in read_pods(context.rest, name)]
-        victims = [pod for pod in pods if _may_replace(footprints, pod)]
-        # An enclosing block has checked its pods already, and may have staged an update itself.
-        unchecked = [pod for pod in victims if not _may_replace(others, pod)]
-        return BlastRadius(
-            services,
-            footprints=footprints,
-            overlaps=[*overlap.after_any_deletion(victims, pods), *overlap.without_grace_period(victims)],
-            irreversible=staged_updates.refusals(context.rest, unchecked),
-        )
-    except ClusterError as error:
-        return BlastRadius(error=str(error))
+        try:
+            footprints = fault.disruption.footprints(context, victim)
+        except RestError:
+            raise
+        except ClusterError as error:
+            worst = of_footprints(context, _worst_case(context, fault, victim))
+            return BlastRadius(error=str(error), overlaps=worst.overlaps, irreversible=worst.irreversible)
+        return of_footprints(context, footprints)
+    except RestError as error:
+        advice = "nothing is injected until its pods can be checked; see to that error, and run the fault again"
+        return BlastRadius(error=str(error), irreversible=[Refusal(UNKNOWN_RADIUS, str(error), advice)])
+
+
+def of_footprints(context: ExperimentContext, footprints: Sequence[Footprint]) -> BlastRadius:
+    """Return what the loss of these pods would do, whether to a fault or to a repair. Raises `RestError`."""
+    others = context.other_faults.footprints if context.other_faults else ()
+    confined = bool(context.cluster.confined_to)
+    namespaces = {footprint.namespace for footprint in footprints}
+    pods = [pod for name in ([""] if "" in namespaces else namespaces) for pod in read_pods(context.rest, name)]
+    victims = [pod for pod in pods if _may_replace(footprints, pod)]
+    # An enclosing block has checked its pods already, and may have staged an update itself.
+    unchecked = [pod for pod in victims if not _may_replace(others, pod)]
+    return BlastRadius(
+        read_affected(context.rest, footprints, others, confined=confined, under_test=context.app),
+        footprints=footprints,
+        overlaps=[*overlap.after_any_deletion(victims, pods), *overlap.without_grace_period(victims)],
+        irreversible=staged_updates.refusals(context.rest, unchecked) or cordons.refusals(context, unchecked),
+    )
+
+
+def _worst_case(context: ExperimentContext, fault: Fault, victim: Victim) -> list[Footprint]:
+    """Return all pods that a fault with an unknown effect may delete: those of its nodes and its namespaces."""
+    if not fault.disruption.may_delete_pods:
+        return []
+    if victim.nodes:
+        return [Footprint(nodes=victim.nodes)]
+    named = {victim.namespace, *fault.disruption.namespaces(victim)}
+    namespaces = set(filter(is_namespace_name, named)) or {context.app_namespace}
+    return [
+        Footprint(uids={pod.metadata.uid for pod in read_pods(context.rest, namespace)}, namespace=namespace)
+        for namespace in namespaces
+    ]
 
 
 def _may_replace(footprints: Sequence[Footprint], pod: Pod) -> bool:
@@ -70,7 +99,7 @@ def refusals(radius: BlastRadius, settings: Settings, profile: Profile, *, dispo
         return []
     advice = "to run the fault anyway, add --accept-outage"
     if radius.error:
-        return [Refusal("the blast radius is unknown", radius.error, advice)]
+        return [Refusal(UNKNOWN_RADIUS, radius.error, advice)]
     accepted = [*profile.disruption.accept_outage, *(ADDON_SERVICE_PATTERNS if disposable else ())]
     services = [
         str(service)

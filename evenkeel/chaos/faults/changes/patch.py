@@ -132,6 +132,7 @@ class Patch(Fault):
             footprints=lambda context, _: footprints(context, self._before, self._after),
             # Naming a workload permits its disruption, as for any application.
             namespaces=lambda _: [namespace] if namespace and not named.workload else [],
+            may_delete_pods=named.kind not in (*stale_pods.KINDS, "Service", "NetworkPolicy.networking.k8s.io"),
             only_pods=namespace not in ("", "kube-system"),
         )
         self.persistence = Persistence(self._lasts)

@@ -73,11 +73,7 @@ class EdgeEscapes:
         """Resolving the name again would rule none out: the caller may have an older answer, or another resolver."""
         if edge_resolution.is_ip_address(dependency.host) and not edge.observed_with:
             return set()
-        addresses = {
-            peer.address
-            for peer in peers
-            if peer.port == dependency.port and str(Address(peer.address, peer.port)) not in edge.observed_with
-        }
+        addresses = {peer.address for peer in peers if peer.port == dependency.port}
         rest = self._context.rest
         with suppress(RestError):  # the doubt remains
             for service in rest.items("/api/v1/services", Service) if addresses else ():

@@ -32,6 +32,7 @@ def resolve(context: ExperimentContext, edge: NamedEdge, impairment: Impairment)
         destinations = service_destinations(context, edge.dependency)
     else:
         addresses = _host_addresses(context, edge.dependency, pods[0].node)
+        addresses |= {alias.host for alias in edge.observed_with}
         destinations = {Destination(each, edge.dependency.port, name) for each in addresses for name in PROTOCOLS}
     digest = workload_digest(application.workload(context.rest, edge.caller).spec.template.spec)
     return ResolvedEdge(
