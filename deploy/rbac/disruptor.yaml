@@ -158,7 +158,7 @@ rules:
     verbs: [get]
   - apiGroups: [""]
     resources: [services]
-    verbs: [list]
+    verbs: [get, list]
   - apiGroups: ["apps"]
     resources: [deployments]
     verbs: [get, patch]

@@ -53,6 +53,7 @@ def plan_run_with(findings: Findings, directory: Path) -> Mock:
     plan_run.settings = Settings(profile="kubeadm", run_directory=str(directory))
     plan_run.plan = Plan([], [])
     plan_run.dry_runs.return_value = []
+    plan_run.isolation_advice.return_value = ""
     plan_run.untested.return_value = plan_run.services.return_value = []
     return plan_run
 

@@ -1,4 +1,4 @@
-"""What makes the lab resemble a shared cluster: somebody else's broken workload, and an account with only `edit`."""
+"""What makes the lab resemble a shared cluster: somebody else's broken workload, and accounts with few rights."""
 
 from __future__ import annotations
 
@@ -53,6 +53,15 @@ def editor(cluster: Cluster, namespace: str, directory: Path) -> Iterator[Settin
         yield replace(settings, kubeconfig=str(team.team_kubeconfig), namespace=namespace, profile="lab")
     finally:
         team.kubectl("delete", "--ignore-not-found", "serviceaccount,rolebinding", "team")
+
+
+@contextmanager
+def disruptor(cluster: Cluster, namespace: str, directory: Path) -> Iterator[list[str]]:
+    """Yield the options that select an account with the documented role for all faults on an existing namespace."""
+    team = Staging(cluster, namespace, directory)
+    with team.cleanup:
+        team.use_printed_role(f"--fault all -n {namespace}")
+        yield team.options
 
 
 def options(settings: Settings) -> list[str]:

@@ -52,12 +52,12 @@ def _environment(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setenv(name, value)
 
 
-def failed_with_least_rights(lab: Lab, directory: Path, tests: Collection[Path]) -> set[str]:
+def failed_with_least_rights(lab: Lab, directory: Path, tests: Collection[Path], disruptor: list[str]) -> set[str]:
     """Run the generated tests with the role `edit`, except those whose fault needs a shell on the nodes."""
     on_nodes = [file for file in tests if re.search("dependency-block|dependency-delay|pod-cut-off", file.read_text())]
     with team.editor(lab, incidents.NAMESPACE, directory) as editor:
         failed = failed_tests(directory, [file for file in tests if file not in on_nodes], team.options(editor))
-    return failed | (failed_tests(directory, on_nodes) if on_nodes else set())
+    return failed | (failed_tests(directory, on_nodes, disruptor) if on_nodes else set())
 
 
 @pytest.mark.parametrize("cases", GROUPS.values(), ids=GROUPS)
@@ -67,15 +67,15 @@ def test_only_the_broken_variants_have_their_weakness_and_fail_its_test(
     causes = {CAUSES[case] for case in cases}
     in_both = {IN_BOTH_VARIANTS[case] for case in cases if case in IN_BOTH_VARIANTS}
     broken, fixed = tmp_path / "broken", tmp_path / "fixed"
-    with incidents.installed(lab, cases, "broken"):
-        proof = prove(broken, cases)
+    with incidents.installed(lab, cases, "broken"), team.disruptor(lab, incidents.NAMESPACE, tmp_path) as account:
+        proof = prove(broken, cases, account=account)
         assert (proof.code, set(proof.confirmed)) == (1, causes | in_both), proof.output
         tests = [broken / "run" / proof.confirmed[cause].test_file for cause in sorted(causes)]
-        assert failed_with_least_rights(lab, broken, tests) == {file.stem for file in tests}
-    with incidents.installed(lab, cases, "fixed"):
-        proof = prove(fixed, cases)
+        assert failed_with_least_rights(lab, broken, tests, account) == {file.stem for file in tests}
+    with incidents.installed(lab, cases, "fixed"), team.disruptor(lab, incidents.NAMESPACE, tmp_path) as account:
+        proof = prove(fixed, cases, account=account)
         assert set(proof.confirmed) == in_both, proof.output
-        assert failed_with_least_rights(lab, fixed, tests) == set()
+        assert failed_with_least_rights(lab, fixed, tests, account) == set()
 
 
 @contextmanager

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -13,10 +14,13 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import yaml
+from typer.testing import CliRunner
 
 from evenkeel.base.result import model
+from evenkeel.cli import cluster as cluster_commands
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.clusters.cluster import Cluster
+from tests.lab.waiting import wait
 
 TIMEOUT_S = 1200
 
@@ -79,10 +83,27 @@ class Staging:
         """Run Evenkeel from now on as an account that has only this ClusterRole, and only in the namespace."""
         self.kubectl("create", "serviceaccount", "team")
         self.kubectl("create", "rolebinding", "team", f"--clusterrole={role}", f"--serviceaccount={self.name}:team")
+        self._log_in(self.name, "team")
+
+    def use_printed_role(self, options: str) -> None:
+        """Run Evenkeel from now on as the account that `evenkeel cluster role` prints with these options."""
+        manifest = CliRunner().invoke(cluster_commands.app, ["role", *options.split()]).stdout
+        wait(
+            "no namespace is being deleted",
+            lambda: not re.search("evenkeel.*Terminating", self.kubectl("get", "ns")),
+            90,
+        )
+        self.cleanup.callback(self.kubectl, "delete", "--namespace=", "--ignore-not-found", manifest=manifest)
+        self.kubectl("apply", "--namespace=", manifest=manifest)
+        [account] = [item["metadata"] for item in yaml.safe_load_all(manifest) if item["kind"] == "ServiceAccount"]
+        self._log_in(account["namespace"], account["name"])
+
+    def _log_in(self, namespace: str, account: str) -> None:
+        token = self.kubectl("create", "token", f"--namespace={namespace}", account).strip()
         _, server, _ = kubeconfig.entries(self.cluster.kubeconfig, self.cluster.context)
         config = {
             "clusters": [{"name": "staging", "cluster": dict(server)}],
-            "users": [{"name": "team", "user": {"token": self.kubectl("create", "token", "team").strip()}}],
+            "users": [{"name": "team", "user": {"token": token}}],
             "contexts": [{"name": "staging", "context": {"cluster": "staging", "user": "team"}}],
             "current-context": "staging",
         }

@@ -7,6 +7,7 @@ import os
 import signal
 import subprocess
 import sys
+import time
 
 from evenkeel.base.result.model import Verdict
 from evenkeel.chaos.safety.leftovers import find
@@ -44,6 +45,21 @@ def test_a_scale_down_keeps_and_names_the_replicas_that_others_set(staging: Stag
     done = staging.prove(*options, meanwhile=lambda: staging.kubectl("scale", "deployment/web", "--replicas=3"))
     assert (done.code, "field manager kubectl" in done.output) == (0, True), done.output
     assert staging.kubectl("get", "deployment/web", "-ojsonpath={.spec.replicas}") == "3"
+
+
+def test_an_outage_from_a_colleagues_edit_of_the_service_is_not_blamed_on_the_fault(staging: Staging) -> None:
+    def misconfigure() -> None:
+        for port in (1, 8080):
+            staging.kubectl(
+                "patch", "service/web", "-p", json.dumps({"spec": {"ports": [{"port": 80, "targetPort": port}]}})
+            )
+            time.sleep(4)
+
+    staging.deploy(*service("web"))
+    staging.use_role()
+    options = "--fault=rolling-update", "--target=good", f"-n{staging.name}", f"--app={staging.name}/web"
+    done = staging.prove(*options, "--allow-disruption", meanwhile=misconfigure)
+    assert (done.code, "spec.ports of Service" in done.output) == (0, True), done.output
 
 
 def test_the_watchdog_replaces_the_pods_that_started_with_a_patch(staging: Staging) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import subprocess
@@ -10,14 +9,10 @@ import sys
 from pathlib import Path
 
 import pytest
-import yaml
-from typer.testing import CliRunner
 
 from evenkeel.base.result.plan import Omission, Stage
-from evenkeel.cli import cluster
 from tests.lab import team
 from tests.lab.test_disruptor_on_the_lab import BINDING
-from tests.lab.waiting import wait
 from tests.staging.applications import service
 from tests.staging.namespace import Staging
 
@@ -64,26 +59,6 @@ def forbidden(log: Path) -> set[str]:
     return {request for request in requests if not re.fullmatch("GET .*/secrets", request)}
 
 
-def use_printed_role(staging: Staging, options: str) -> None:
-    """Replace the team's account with the one that `evenkeel cluster role` prints."""
-    objects = list(yaml.safe_load_all(CliRunner().invoke(cluster.app, ["role", *options.split()]).stdout))
-    manifest = yaml.safe_dump_all(objects)
-    wait(
-        "no namespace is being deleted",
-        lambda: not re.search("evenkeel.*Terminating", staging.kubectl("get", "ns")),
-        90,
-    )
-    staging.cleanup.callback(staging.kubectl, "delete", "--namespace=", "--ignore-not-found", manifest=manifest)
-    staging.kubectl("apply", "--namespace=", manifest=manifest)
-    [account] = [item["metadata"] for item in objects if item["kind"] == "ServiceAccount"]
-    assert staging.team_kubeconfig is not None
-    config = json.loads(staging.team_kubeconfig.read_text())
-    config["users"][0]["user"]["token"] = staging.kubectl(
-        "create", "token", "-n", account["namespace"], account["name"]
-    ).strip()
-    staging.team_kubeconfig.write_text(json.dumps(config))
-
-
 @pytest.fixture
 def shop(staging: Staging) -> Staging:
     """A restricted namespace with a Deployment, a StatefulSet and a broken workload, for a team with `edit`."""
@@ -95,7 +70,7 @@ def shop(staging: Staging) -> Staging:
 
 
 def test_the_role_for_one_namespace_allows_every_request_in_it(shop: Staging, request_log: Path) -> None:
-    use_printed_role(shop, f"--fault api -n {shop.name}")
+    shop.use_printed_role(f"--fault api -n {shop.name}")
     done = shop.prove(f"-n{shop.name}", *CONSENT, policy={"probes": {f"{shop.name}/web": [{"path": "/orders"}]}})
     assert {request for request in forbidden(request_log) if f"/namespaces/{shop.name}/" in request} == set()
     assert done.code == 0, done.output
@@ -107,7 +82,7 @@ def test_the_role_that_edit_is_told_to_ask_for_allows_every_request(shop: Stagin
     planned = shop.prove(f"-n{shop.name}", "--accept-outage", "--dry-run")
     assert planned.code == 0, planned.output
     [options] = re.findall("`evenkeel cluster role (.*?)`", planned.output)
-    use_printed_role(shop, options)
+    shop.use_printed_role(options)
     request_log.unlink()
     assert "cluster role" not in shop.prove(f"-n{shop.name}", "--accept-outage", "--dry-run").output
     done = shop.prove(f"-n{shop.name}", "--scenario=dependency", *CONSENT, policy={"nodes": {"shell": "pod"}})
@@ -117,8 +92,8 @@ def test_the_role_that_edit_is_told_to_ask_for_allows_every_request(shop: Stagin
 
 def test_the_shipped_roles_allow_every_request_of_a_single_fault(shop: Staging, request_log: Path) -> None:
     web = f"{shop.name}/web"
-    use_printed_role(shop, "")  # the auditor's
-    use_printed_role(shop, f"--fault api --app {web}")
+    shop.use_printed_role("")  # the auditor's
+    shop.use_printed_role(f"--fault api --app {web}")
     shop.apply(BINDING, cluster_wide=True)
     done = shop.prove("--fault=pod-kill", f"--app={web}", *CONSENT, policy={"probes": {web: [{"path": "/orders"}]}})
     assert forbidden(request_log) == set()

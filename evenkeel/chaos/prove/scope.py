@@ -63,7 +63,7 @@ class Scope:
 
     def check(self, application: Application) -> None:
         """Raise `UsageError` if no service can be tested, or a selected scenario does not exist."""
-        if all(service.unsupported_reason for service in application.services.values()):
+        if all(service.unsupported_reason and not service.is_isolated for service in application.services.values()):
             reasons = (f"{name}: {service.unsupported_reason}" for name, service in application.services.items())
             raise UsageError(f"no fault can test {'; '.join(reasons)}")
         subjects = application.subjects()

@@ -51,9 +51,11 @@ def environment(lab: Lab) -> dict[str, str]:
     return {"COLUMNS": "80", "JOBS_URL": str(lab.node_port_url(JOBS_NODE_PORT))}
 
 
-def write_policy(directory: Path, cases: Collection[str]) -> Path:
+def write_policy(directory: Path, cases: Collection[str], *, node_pods: bool) -> Path:
     """Write what no default can know: the slow request of one case, and the journey of another."""
     policy: dict[str, object] = {"extends": "lab", "budgets": {"F-01": {"app": LIMIT_S}, "F-26": {"app": LIMIT_S}}}
+    if node_pods:
+        policy["nodes"] = {"shell": "pod"}
     if "haproxy-hard-stop" in cases:
         policy["probes"] = {f"{NAMESPACE}/c06-web": [{"path": "/export", "timeout_s": 10, "rate": 4}]}
     if "worker-loses-job" in cases:

@@ -35,18 +35,22 @@ class Proof(NamedTuple):
 
 
 def prove(
-    directory: Path, cases: Collection[str], scenarios: str = "dependency,pod,rollout", time: str = "30m"
+    directory: Path,
+    cases: Collection[str],
+    scenarios: str = "dependency,pod,rollout",
+    time: str = "30m",
+    account: Sequence[str] = ADMINISTRATOR,
 ) -> Proof:
     directory.mkdir()
-    incidents.write_policy(directory, cases)
+    incidents.write_policy(directory, cases, node_pods=account != ADMINISTRATOR)
     options = f"-n{incidents.NAMESPACE}", f"--scenario={scenarios}", f"--time={time}", "--run-dir=run"
-    done = _run("evenkeel", directory, "prove", *options, *ADMINISTRATOR)
+    done = _run("evenkeel", directory, "prove", *options, *account)
     run = model.decode((directory / "run" / "run.json").read_bytes())
     assert run.plan is not None, done.stdout
     return Proof(done.returncode, done.stdout, run, run.plan)
 
 
-def failed_tests(directory: Path, files: Collection[Path], account: Sequence[str] = ADMINISTRATOR) -> set[str]:
+def failed_tests(directory: Path, files: Collection[Path], account: Sequence[str]) -> set[str]:
     """Run tests that `prove` wrote, and return the names of those that failed. None may be skipped or have an error."""
     done = _run("pytest", directory, "-pevenkeel.testing", "--junitxml=junit.xml", *map(os.fspath, files), *account)
     cases = list(ElementTree.parse(directory / "junit.xml").iter("testcase"))

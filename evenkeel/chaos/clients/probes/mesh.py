@@ -28,7 +28,7 @@ def is_member(pod: Pod) -> bool:
 
 
 def _may_redirect(container: Container) -> bool:
-    capabilities = container.security_context and container.security_context.capabilities
+    capabilities = container.security_context.capabilities if container.security_context else None
     return capabilities is not None and "NET_ADMIN" in (capabilities.add or ())
 
 

@@ -61,7 +61,7 @@ def pages(rest: Rest, app: Application, wanted: Sequence[str], path: str = "/") 
 
 
 def _further_pages(rest: Rest, app: Application, wanted: Sequence[str], path: str, main: Target) -> Iterator[Target]:
-    services, template = _services(rest, app)
+    services, template = services_of(rest, app)
     ports = [(service, port) for service in services for port in _tcp_ports(service)]
     covered = {
         health.port_number(port.target, template)
@@ -131,7 +131,7 @@ def _on_each_route(
     choose: Callable[[Sequence[ServicePort], PodTemplate], _Request | None],
     expect: str = "",
 ) -> list[Target]:
-    services, template = _services(rest, app)
+    services, template = services_of(rest, app)
     by_route: dict[str, Target] = {}
     for service in services:
         if (ports := _tcp_ports(service)) and (request := choose(ports, template)):
@@ -140,7 +140,7 @@ def _on_each_route(
     return [health.classify_target(target, template, by_user=False) for target in by_route.values()]
 
 
-def _services(rest: Rest, app: Application) -> tuple[list[Service], PodTemplate]:
+def services_of(rest: Rest, app: Application) -> tuple[list[Service], PodTemplate]:
     """Return the Services that lead to the application, the named one first, and the template of its pods."""
     services = rest.items(resource_path("services", app.namespace), Service)
     template = application.workload(rest, app).spec.template

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from evenkeel.chaos.checks.record import Influence, Interference
+from evenkeel.chaos.clients.probes import routes
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.edges import ServiceName
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -13,17 +14,24 @@ from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.history.outside_changes import SPEC, Field, OutsideChange, Scaling
 from evenkeel.chaos.safety.blast_radius import read_pods
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.rest import resource_path
 
 
 def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
-    """Return the fields to watch in the block's applications and in the dependencies that it hits, by API path."""
+    """Return the fields to watch in the block's applications, its dependencies and their Services, by API path."""
     apps = list(run.context.applications)
     for edge in run.context.edges:
         if isinstance(edge.dependency, ServiceName):
-            service = application.Application(application.SERVICE, edge.dependency.namespace, edge.dependency.name)
+            called = application.Application(application.SERVICE, edge.dependency.namespace, edge.dependency.name)
             with suppress(ClusterError):  # it may have no workload, or be in a namespace that the user can't read
-                apps.append(application.resolve(run.context.rest, service))
-    return {application.api_path(app): [SPEC] for app in apps if not app.is_known_by_pods}
+                apps.append(application.resolve(run.context.rest, called))
+    paths = [application.api_path(app) for app in apps if not app.is_known_by_pods]
+    for app in (app for app in apps if not app.is_custom and app not in run.context.bystanders):
+        with suppress(ClusterError):
+            services, _ = routes.services_of(run.context.rest, app)
+            # An operator may change its own Services as part of a failover.
+            paths += [resource_path("services", *service.key) for service in services if not service.controller]
+    return {path: [SPEC] for path in paths}
 
 
 def record(run: ExperimentRun, change: OutsideChange) -> None:

@@ -58,7 +58,7 @@ APPLICATION_PERMISSIONS = (
 )
 """The permissions needed in each application's namespace, in addition to reading the application itself."""
 
-CLIENT_PERMISSIONS = (*allow("list", "services", "", APP_NAMESPACE), *client.PERMISSIONS)
+CLIENT_PERMISSIONS = (*allow("get list", "services", "", APP_NAMESPACE), *client.PERMISSIONS)
 """The permissions needed to run probe pods inside the cluster."""
 
 NODE_POD_PERMISSIONS = (
