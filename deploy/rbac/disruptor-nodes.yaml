@@ -206,7 +206,7 @@ rules:
     verbs: [get, patch]
   - apiGroups: ["apps"]
     resources: [replicasets]
-    verbs: [delete, get, list]
+    verbs: [create, delete, get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

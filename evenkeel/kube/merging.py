@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from difflib import SequenceMatcher
+from itertools import product
 from typing import Any
 
 FieldPath = tuple[str | int, ...]
@@ -104,7 +106,8 @@ def undone(old: Any, new: Any, now: Any, sets: Collection[FieldPath] = (), path:
     """Return `now` without the change from `old` to `new`. Whatever has been changed since then is kept.
 
     None is a missing field. Lists are compared by the names of their items. Those without names are one value, unless
-    the change has only appended objects to them, or their path is in `sets`.
+    the change has only appended objects to them, or their path is in `sets`. A text is merged by its lines, and a list
+    of strings by its items.
     """
     if now == new:
         return old
@@ -130,7 +133,28 @@ def undone(old: Any, new: Any, now: Any, sets: Collection[FieldPath] = (), path:
         if path in sets or is_appended:
             kept = [item for item in now if item in old or item not in new]
             return kept + [item for item in old if item not in new and item not in now] or None
+        if all(isinstance(item, str) for item in (*old, *new, *now)):
+            return _undone_lines(old, new, now) or None
+    if all(isinstance(value, str) for value in (old, new, now)):
+        return "".join(_undone_lines(*(text.splitlines(keepends=True) for text in (old, new, now))))
     return now
+
+
+def _undone_lines(old: list[str], new: list[str], now: list[str]) -> list[str]:
+    """Merge the way back to `old` with the way on to `now`. If they touch the same lines, the result is `now`."""
+
+    def hunks(other: list[str]) -> list[tuple[int, int, list[str]]]:
+        opcodes = SequenceMatcher(None, new, other).get_opcodes()
+        return [(start, end, other[first:last]) for tag, start, end, first, last in opcodes if tag != "equal"]
+
+    ours, theirs = hunks(old), hunks(now)
+    for (start, end, _), (other_start, other_end, _) in product(ours, theirs):
+        if (other_start < end and start < other_end) or other_start <= start == end <= other_end:
+            return now
+    merged = list(new)
+    for start, end, lines in sorted([*ours, *theirs], reverse=True):
+        merged[start:end] = lines
+    return merged
 
 
 def _has_unique_names(items: Sequence[Any]) -> bool:

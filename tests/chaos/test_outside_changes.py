@@ -65,6 +65,11 @@ def test_a_change_excuses_only_what_it_can_explain(measured: dict[str, Any], ver
         ([{"name": "a"}], [{"name": "test"}], [{"name": "test"}, {"name": "b"}], [{"name": "b"}, {"name": "a"}]),
         (None, [{"key": "test"}], [{"key": "test"}, {"key": "b"}], [{"key": "b"}]),
         (None, ["run", "test"], ["run", "b"], ["run", "b"]),
+        (["run"], ["run", "--test"], ["run", "--test", "--b"], ["run", "--b"]),
+        ("a=1\nb=1\n", "a=test\nb=1\n", "a=test\nb=2\n", "a=1\nb=2\n"),
+        ("a=1\nb=1\n", "a=test\nb=1\n", "a=2\nb=1\n", "a=2\nb=1\n"),
+        ("a=1\nb=1\n", "b=1\n", "a=2\nb=1\n", "a=2\nb=1\n"),
+        ("old", "test", "other", "other"),
         ({"a": 1}, {"a": 2}, None, None),
     ],
 )

@@ -9,6 +9,8 @@ from contextlib import ExitStack
 from dataclasses import replace
 from itertools import groupby
 
+import pytest
+
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, WeaknessKind
 from evenkeel.base.result.services import Evidence
@@ -27,18 +29,24 @@ def measured(done: Finished) -> set[tuple[str, Scenario | None]]:
 def test_a_service_that_turns_strangers_away_is_tested_only_with_a_login(staging: Staging) -> None:
     staging.deploy(
         *service("login", mode="login"),
-        *service("form", mode="form"),
         *service("mtls", mode="mtls", probe={"port": 9090}),
     )
     staging.use_role()
     done = staging.prove(f"-n{staging.name}", *KILL)
     assert done.code == 5, done.output
-    assert [result.evidence for result in done.run.services] == [Evidence.REACHABLE] * 3
+    assert [result.evidence for result in done.run.services] == [Evidence.REACHABLE] * 2
 
     probes = {f"{staging.name}/login": [{"path": "/", "headers": {"Authorization": "x"}}]}
     done = staging.prove(f"{staging.name}/login", *KILL, policy={"probes": probes})
     assert done.code == 1, done.output
     assert [weakness.kind for weakness in done.run.plan.weaknesses] == [WeaknessKind.READY_TOO_EARLY]
+
+
+def test_a_login_page_with_status_200_is_only_reachable(staging: Staging) -> None:
+    staging.deploy(*service("form", mode="form"), *service("sso", mode="sso"))
+    staging.use_role()
+    done = staging.prove(f"-n{staging.name}", *KILL)
+    assert (done.code, [result.evidence for result in done.run.services]) == (5, [Evidence.REACHABLE] * 2), done.output
 
 
 def test_a_second_http_port_is_measured_too(staging: Staging) -> None:
@@ -177,11 +185,14 @@ def test_probe_pods_work_with_an_injected_sidecar(staging: Staging) -> None:
     assert measured(done) == {("web", Scenario.POD)}
 
 
-def test_a_statefulsets_volume_never_has_two_writers(staging: Staging) -> None:
+@pytest.mark.parametrize(("kind", "scenario"), [("StatefulSet", "pod"), ("Deployment", "rollout")])
+def test_a_volume_never_has_two_writers(staging: Staging, kind: str, scenario: str) -> None:
     node = next(node.name for node in staging.cluster.nodes() if node.role != "control-plane")
     directory = f"/tmp/{staging.name}"
     staging.cleanup.callback(staging.cluster.exec, node, ["rm", "-rf", directory])
-    db = service("db", kind="StatefulSet", replicas=1)
+    db = service("db", kind=kind, replicas=1)
+    if kind == "Deployment":
+        db[-1]["spec"]["strategy"] = {"type": "Recreate"}
     pod_spec(db).update(nodeSelector={"kubernetes.io/hostname": node}, securityContext={"runAsUser": 0})
     pod_spec(db)["volumes"].append({"name": "data", "hostPath": {"path": directory, "type": "DirectoryOrCreate"}})
     [container] = pod_spec(db)["containers"]
@@ -189,7 +200,7 @@ def test_a_statefulsets_volume_never_has_two_writers(staging: Staging) -> None:
     container["command"] = ["/bin/bash", "/code/db.sh"]
     staging.deploy(*db)
     staging.use_role()
-    done = staging.prove(f"-n{staging.name}", *KILL, "--accept-outage")
+    done = staging.prove(f"-n{staging.name}", f"--scenario={scenario}", "--allow-disruption", "--accept-outage")
     journal = staging.cluster.exec(node, ["cat", f"{directory}/journal"]).stdout.split()
     turns = [writer for writer, _ in groupby(journal)]
     assert len(turns) == len(set(turns)) > 1, done.output

@@ -277,7 +277,7 @@ class Audits:
             return checked(CHECK_NAME, None, join_truncated(uncertainties, MAX_FINDINGS_SHOWN, "; "))
         message = f"{current.evaluated} controls found nothing new {waited}"
         if elsewhere := new_findings(before, current):
-            message += f", except outside its blast radius: {join_truncated(elsewhere, MAX_FINDINGS_SHOWN, '; ')}"
+            message += f", except what it did not cause: {join_truncated(elsewhere, MAX_FINDINGS_SHOWN, '; ')}"
         if current.unknown:
             unknown = join_truncated(sorted(current.unknown), MAX_FINDINGS_SHOWN)
             message += f"; {len(current.unknown)} could not be evaluated before and after: {unknown}"

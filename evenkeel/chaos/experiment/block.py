@@ -185,6 +185,8 @@ class Block:
             if run.monitor.trigger is not None:
                 run.cut_short = True
                 progress.report(f"stop condition: {run.monitor.trigger.message}")
+            elif run.fault.hits_only_pods:
+                interference.yield_quota(run)
             self._roll_back()
             if run.times.injected < NEVER:
                 self._await_health()

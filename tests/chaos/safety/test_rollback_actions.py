@@ -44,6 +44,7 @@ ACTION_NAMES = {
     "restore-inodes",
     "restore-metrics-api",
     "restore-node-link",
+    "restore-pruned-revision",
     "restore-replicas-and-schedulability",
     "restore-static-pod-manifests",
     "run-chaos-toolkit-rollbacks",

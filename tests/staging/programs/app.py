@@ -1,6 +1,6 @@
 """A web server whose $MODE says how it treats strangers. It calls $API_URL twice a second, if that is set.
 
-In the modes `login`, `form`, `mtls` and `two-ports`, it gives its real users 503 for a while after its start.
+In the modes `login`, `mtls` and `two-ports`, it gives its real users 503 for a while after its start.
 """
 
 import os
@@ -12,7 +12,7 @@ from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 MODE = os.environ["MODE"]
-WARM_AT = time.monotonic() + (12 if MODE in ("login", "form", "mtls", "two-ports") else 0)
+WARM_AT = time.monotonic() + (12 if MODE in ("login", "mtls", "two-ports") else 0)
 PORT, MANAGEMENT_PORT = 8080, 9090
 
 
@@ -43,8 +43,10 @@ class Handler(BaseHTTPRequestHandler):
             self.answer(200)
         elif MODE == "login" and is_stranger:
             self.answer(302)
+        elif MODE == "sso" and is_stranger:
+            self.answer(200, b"<meta http-equiv=refresh content='0;url=/login'>")
         elif MODE == "form" and is_stranger:
-            self.answer(200, b"<p>Welcome</p>" * 2000 + b'<input type="password">')
+            self.answer(200 if self.path == "/" else 404, b"<p>Welcome</p>" * 2000 + b'<input type="password">')
         else:
             self.answer(503 if time.monotonic() < WARM_AT else 200)
 

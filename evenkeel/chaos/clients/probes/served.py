@@ -14,7 +14,7 @@ from evenkeel.chaos.history.calls import Call
 
 ROUTES = ("service", "headless")
 """The values of `inside` in the policy with which probe pods reach any Service."""
-LOGIN_PAGE = " (a login page)"  # ends the description of a probe
+LOGIN_PAGE = " (a login or fallback page)"  # ends the description of a probe
 EXAMPLE_PATH = "/YOUR/PATH"
 _ASKS_FOR_LOGIN = {HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN, HTTPStatus.FOUND, HTTPStatus.SEE_OTHER}
 _FROM_A_PROXY = {HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT}

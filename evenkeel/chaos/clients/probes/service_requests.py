@@ -12,6 +12,7 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from http import HTTPStatus
+from itertools import chain
 from math import inf
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -48,7 +49,6 @@ LIFETIME_S = 3600.0  # the pods then end by themselves
 POLL_S = 0.5
 READ_TIMEOUT_S = 5.0
 KEPT_ALIVE = " (kept alive)"
-PASSWORD_FIELD = 'type="password"'
 WITH_COOKIES = " (with cookies)"
 
 
@@ -143,18 +143,15 @@ def is_by_name(target: Target) -> bool:
 def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: float) -> Choice:
     """Choose those that succeed within `warm_up_s` seconds. From then on, a redirect in place of a page is a failure.
 
-    A page with a password field only shows that its service is reachable. A further port needs the main one.
+    What may be a login page only shows that its service is reachable. A further port needs the main one.
 
     Raises:
         ClusterError: A request to the API failed, or no probe pod starts.
     """
     if not guesses:
         return Choice()
-    # The probe pods return no bodies, but can look for a text in them.
-    searches = [
-        replace(guess, name=guess.name + LOGIN_PAGE, expect=PASSWORD_FIELD) for guess in guesses if guess.is_real
-    ]
-    with sending(context, [*guesses, *searches]) as sender:
+    searches = {guess.name: _signs_of_login(guess) for guess in guesses}
+    with sending(context, [*guesses, *chain(*searches.values())]) as sender:
         until = time.monotonic() + TRIAL_S
         wait_until(lambda: all(each.history.is_complete(until) for each in sender.series()), TRIAL_S + HANG_S + 1)
         trials: dict[str, list[Sample]] = {}
@@ -174,11 +171,27 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
             statuses = [call.status // 100 * 100 for call in calls]
             timeout_s = min(HANG_S, max(guess.timeout_s, 4 * max(call.duration_s for call in calls)))
             page = replace(guess, good_status=(min(statuses), max(statuses) + 99), timeout_s=timeout_s)
-            working.append(replace(page, probe=page.probe + LOGIN_PAGE) if page.name + LOGIN_PAGE in matched else page)
+            is_login = any(search.name in matched for search in searches[guess.name])
+            working.append(replace(page, probe=page.probe + LOGIN_PAGE) if is_login else page)
         else:
             rejected.append(Sent(guess, [call for call in calls if not call.ok]))
     failing = {target.application for target, _ in rejected if not target.further_port}
     return Choice([page for page in working if not (page.further_port and page.application in failing)], rejected)
+
+
+def _signs_of_login(page: Target) -> list[Target]:
+    """Return requests that succeed if a home page has a password field, or if a path that doesn't exist gets HTML too.
+
+    A login filter responds alike to every path, and so does the static shell of a single-page application. The probe
+    pods return no bodies, but can look for a text in them.
+    """
+    if not page.is_real or not page.url.endswith("/") or page.path != "/":
+        return []
+    page = replace(page, good_status=(200, 299), interval_s=HEALTH_INTERVAL_S)
+    return [
+        replace(page, name=f"{page.name} password", expect='type="password"'),
+        replace(page, name=f"{page.name} any path", url=f"{page.url}evenkeel-no-such-page", expect="<"),
+    ]
 
 
 def first_responses(sender: Sender, warm_up_s: float) -> list[Sent]:

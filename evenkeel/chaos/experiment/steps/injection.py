@@ -14,6 +14,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import consent, selection
 from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults.changes import pruned_revisions
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.poll_history import NEVER
@@ -77,6 +78,8 @@ def prepare(run: ExperimentRun) -> None:
     run.injection.hit = _applications_hit(run.context, victim)
     for service in run.injection.blast_radius:
         progress.report(f"accepted outage: {service}")
+    for backup in pruned_revisions.backups(run.context, victim):
+        run.active_session.journal.record(fault.id, backup)
     if (rollback := fault.rollback(run.context, victim)) is not None:
         _require_own_rollback(run, rollback)
         run.injection.rollback = rollback

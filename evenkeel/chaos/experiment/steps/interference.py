@@ -7,13 +7,22 @@ from contextlib import suppress
 
 from evenkeel.chaos.checks.record import Influence, Interference
 from evenkeel.chaos.clients.probes import routes
+from evenkeel.chaos.clients.probes.client import RUN_ID_LABEL
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.edges import ServiceName
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, targeted
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults.pods import revisions
+from evenkeel.chaos.faults.pods.rolling_update import ROLLBACK_TARGET
 from evenkeel.chaos.history.outside_changes import SPEC, Field, OutsideChange, Scaling
+from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.blast_radius import read_pods
+from evenkeel.kube.admission import EXCEEDED_QUOTA
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.objects.event import Event
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import resource_path
 
 
@@ -43,8 +52,11 @@ def record(run: ExperimentRun, change: OutsideChange) -> None:
 def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> None:
     """Add the application's pods that were deleted although none of `runs`, the faults around this one, hit them.
 
-    Only faults on chosen pods or on edges are covered: the others, and operators, may delete any pod.
+    Only rollouts, and faults on chosen pods or on edges, are covered: the others, and operators, may delete any pod.
     """
+    if len(runs) == 1 and not run.interference:  # a release or a scaling replaces pods too
+        for context in targeted(run.context) if run.context.applications else ():
+            _record_deletions_in_rollout(run, context)
     victims = [other.victim for other in runs]
     changes = run.observed.changes_to(f"pods/{run.context.app_name}")
     if not changes or not all(
@@ -65,6 +77,47 @@ def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> No
         for name in sorted(pod.name for pod in gone if pod.uid not in existing):
             text = f"somebody deleted Pod {run.context.app_namespace}/{name}"
             run.interference.append(Interference(text, Influence.DISTURBS))
+
+
+def _record_deletions_in_rollout(run: ExperimentRun, context: ExperimentContext) -> None:
+    states = run.observed.states(f"revisions/{context.app_name}")
+    lost = revisions.lost_pods([state for at, state in states if at < run.times.rollback_started])
+    if lost and run.victim.target != ROLLBACK_TARGET and not context.applications[0].is_custom:
+        with suppress(ClusterError):
+            pods = read_pods(context.rest, context.app_namespace)
+            evicted = (pod for pod in pods if pod.finished and not pod.metadata.deletion_timestamp)
+            if lost.isdisjoint(pod.metadata.uid for pod in evicted):
+                run.interference.append(Interference(f"somebody deleted pods of {context.app}", Influence.DISTURBS))
+
+
+def yield_quota(run: ExperimentRun) -> None:
+    """Delete the probe pods if the application lacks pods for want of the quota that they use, and note that.
+
+    They left it enough when they started, so others have used or lowered the quota since. The rollback needs it too.
+    """
+    context = run.context
+    if run.recovered or run.is_nested or run.times.injected == NEVER or not run.injection.hit:
+        return
+    pods, probes = resource_path("pods", context.app_namespace), {"labelSelector": RUN_ID_LABEL}
+    with suppress(ClusterError):
+        if context.rest.items(pods, Pod, probes) and (starved := list(filter(_lacks_quota, targeted(context)))):
+            text = f"a ResourceQuota that the probe pods share with {starved[0].app} became full"
+            run.interference.append(Interference(text, Influence.INVALIDATES))
+            context.rest.delete(pods, probes, {"gracePeriodSeconds": 0})
+
+
+def _lacks_quota(context: ExperimentContext) -> bool:
+    workload = context.workload()
+    pods = context.app_pods(workload.spec.selector)
+    if not all(pod.ready for pod in pods):  # it may only be waiting for one that starts or stops
+        return False
+    if isinstance(workload, Deployment):
+        return any(EXCEEDED_QUOTA in condition.message for condition in workload.status.conditions or ())
+    query = {"fieldSelector": f"reason=FailedCreate,involvedObject.uid={workload.metadata.uid}"}
+    return len(pods) < desired_replicas(workload) and any(
+        EXCEEDED_QUOTA in event.message
+        for event in context.rest.items(resource_path("events", context.app_namespace), Event, query)
+    )
 
 
 def _influence(run: ExperimentRun, change: OutsideChange) -> Influence:

@@ -246,8 +246,8 @@ def _outside_namespace(applications: Sequence[Application], confined_to: str) ->
 def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
     """Return all API permissions that an experiment with `fault` needs. Raises `RestError` if a request fails."""
     of_fault = fault_permissions(fault.requirements.permissions, context.applications)
-    if context.target in fault.targets_with_harmless_revision:  # the role `edit` lacks this one
-        of_fault = [right for right in of_fault if (right.verb, right.resource) != ("delete", "controllerrevisions")]
+    if context.target in fault.targets_with_harmless_revision:  # the role `edit` may only read these
+        of_fault = [right for right in of_fault if right.resource != "controllerrevisions" or right.verb == "list"]
     return [
         *(() if context.cluster.confined_to else run_namespace.permissions(context.rest)),
         *common_permissions(

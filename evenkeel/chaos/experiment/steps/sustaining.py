@@ -137,7 +137,7 @@ class Sustainer:
             absent_since = min(absent_since, run.clock.now())
             problem = (
                 f"was no longer in place {absent_since - run.times.injected:.0f} s after the injection, before its "
-                "rollback: it has expired, or something else has undone it. Shorten the block, or pause what undoes it"
+                "rollback: it has expired, or something else has changed it. Shorten the block, or pause what did that"
             )
             if run.clock.now() - absent_since >= ABSENCE_S:
                 break

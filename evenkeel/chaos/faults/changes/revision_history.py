@@ -5,16 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any
 
+import msgspec
+
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT, Application
 from evenkeel.chaos.faults.changes import stale_pods
-from evenkeel.chaos.faults.pods import controller_revisions
+from evenkeel.chaos.faults.pods import controller_revisions, replica_sets
 from evenkeel.chaos.faults.pods.revisions import kept_pods
 from evenkeel.chaos.faults.pods.rollback_progress import Replacement
 from evenkeel.chaos.safety.blast_radius import read_pods
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.merging import value_at
 from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.workload import ReplicaSet
 from evenkeel.kube.rest import Rest, resource_path
 
 Manifest = dict[str, Any]
@@ -30,7 +33,7 @@ def revisions(rest: Rest, workload: Manifest) -> dict[str, Manifest]:
     uid = workload["metadata"]["uid"]
     return {
         each["metadata"]["uid"]: each
-        for each in rest.items(_path(workload), Manifest)
+        for each in rest.items(path_of(workload), Manifest)
         if any(owner["uid"] == uid for owner in each["metadata"].get("ownerReferences", ()))
     }
 
@@ -52,33 +55,33 @@ def remove(
         RollbackError: The controller has not replaced those pods in time.
         RestError: A request failed.
     """
+    workload = rest.get(path, Manifest)
+    app = Application(workload["kind"], workload["metadata"]["namespace"], workload["metadata"]["name"])
+
+    def find() -> list[Manifest]:
+        added = (revision for uid, revision in revisions(rest, workload).items() if uid not in earlier)
+        return [revision for revision in added if is_patched(revision.get("data", revision))]
+
+    if app.kind == DEPLOYMENT:
+        replica_sets.remove(rest, app, lambda: msgspec.convert(find(), list[ReplicaSet]))
+        return
     replacement = Replacement()
     for _ in replacement.attempts(POLL_S):
         workload = rest.get(path, Manifest)
         if (value_at(workload, ("status", "observedGeneration")) or 0) < workload["metadata"]["generation"]:
             continue  # the controller may still create the revision
-        patched = [
-            each
-            for uid, each in revisions(rest, workload).items()
-            if uid not in earlier and is_patched(each.get("data", each))
-        ]
-        if not any(value_at(each, (part, "replicas")) for each in patched for part in ("spec", "status")):
-            if patched and workload["kind"] in CONTROLLER_REVISION_KINDS:
-                _await_replacement(rest, workload, patched, accept_outage)
-            for each in patched:
-                name, uid = each["metadata"]["name"], each["metadata"]["uid"]
-                if workload["kind"] in CONTROLLER_REVISION_KINDS:
-                    controller_revisions.delete(rest, workload["metadata"]["namespace"], name, uid)
-                else:
-                    rest.delete_by_uid(_path(workload, name), uid)
-            return
-        replacement.note(sum(value_at(each, ("status", "replicas")) or 0 for each in patched))
+        if patched := find():
+            _await_replacement(rest, app, workload, patched, accept_outage)
+        for revision in patched:
+            controller_revisions.delete(rest, app.namespace, revision["metadata"]["name"], revision["metadata"]["uid"])
+        return
     raise replacement.stalled(path)
 
 
-def _await_replacement(rest: Rest, workload: Manifest, patched: Collection[Manifest], accept_outage: bool) -> None:
+def _await_replacement(
+    rest: Rest, app: Application, workload: Manifest, patched: Collection[Manifest], accept_outage: bool
+) -> None:
     """Wait for the pods of ControllerRevisions, and delete those that the update strategy would never replace."""
-    app = Application(workload["kind"], workload["metadata"]["namespace"], workload["metadata"]["name"])
     kept = kept_pods(application.workload(rest, app))
     # A DaemonSet labels its pods like their revision, and a StatefulSet with the revision's name.
     hashes = {value_at(each, ("metadata", "labels", HASH_LABEL)) or each["metadata"]["name"] for each in patched}
@@ -96,5 +99,6 @@ def _await_replacement(rest: Rest, workload: Manifest, patched: Collection[Manif
         raise IncompleteRollbackError(f"{app} has recreated {', '.join(names)} with the patch; lower its partition")
 
 
-def _path(workload: Manifest, *names: str) -> str:
-    return resource_path(f"apps/v1/{RESOURCES[workload['kind']]}", workload["metadata"]["namespace"], *names)
+def path_of(workload: Manifest) -> str:
+    """Return the API path of the collection that has the revisions of a workload."""
+    return resource_path(f"apps/v1/{RESOURCES[workload['kind']]}", workload["metadata"]["namespace"])

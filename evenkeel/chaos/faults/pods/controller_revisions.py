@@ -24,13 +24,16 @@ class _Data(Model):
     spec: LongRunningSpec = default_instance(LongRunningSpec)
 
 
-class _ControllerRevision(Object):
+class ControllerRevision(Object):
+    """A template in the history of a workload. It gets the next number whenever it becomes current."""
+
+    revision: int = 0
     data: _Data = default_instance(_Data)
 
 
-def tagged(rest: Rest, namespace: str, tag: str) -> list[Object]:
+def tagged(rest: Rest, namespace: str, tag: str) -> list[ControllerRevision]:
     """Return the ControllerRevisions of the test revision with this tag. Raises `RestError`."""
-    listed = rest.items(resource_path(_COLLECTION, namespace), _ControllerRevision)
+    listed = rest.items(resource_path(_COLLECTION, namespace), ControllerRevision)
     return [each for each in listed if (each.data.spec.template.metadata.annotations or {}).get(TAG_ANNOTATION) == tag]
 
 

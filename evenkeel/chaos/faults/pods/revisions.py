@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from copy import deepcopy
+from itertools import pairwise
 from typing import Any
 
 import msgspec
@@ -16,11 +17,10 @@ from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT, Application, Workload, api_path
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, targeted
 from evenkeel.chaos.faults.observation import Observation
-from evenkeel.chaos.faults.pods import controller_revisions
-from evenkeel.chaos.faults.pods.rollback_progress import Replacement
+from evenkeel.chaos.faults.pods import controller_revisions, replica_sets
 from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.safety.rollback import IncompleteRollbackError, rollback_action
+from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.merging import undone, value_at
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, StatefulSet
@@ -62,11 +62,18 @@ class RolloutState(msgspec.Struct, frozen=True, kw_only=True):
     missing: int = 0  # replicas without a pod: a StatefulSet creates one only when its predecessor is gone
     kept: int = 0  # replicas that a partition keeps on the old revision
     bounds: RolloutBounds | None = None  # they change when the workload is scaled
+    old_uids: frozenset[str] = frozenset()
+    new_uids: frozenset[str] = frozenset()
 
     @property
     def ready(self) -> int:
         """The number of Ready pods of both revisions."""
         return self.old_ready + self.new_ready
+
+    @property
+    def uids(self) -> frozenset[str]:
+        """The UIDs of the pods of both revisions."""
+        return self.old_uids | self.new_uids
 
 
 def readiness_probes(template: Template) -> Probes:
@@ -159,8 +166,8 @@ def tagged_replica_sets(rest: Rest, namespace: str, tag: str) -> list[ReplicaSet
     Raises:
         RestError: The ReplicaSets could not be listed.
     """
-    replica_sets = _replica_sets(rest, namespace)
-    return [r for r in replica_sets if (r.spec.template.metadata.annotations or {}).get(TAG_ANNOTATION) == tag]
+    listed = _replica_sets(rest, namespace)
+    return [r for r in listed if (r.spec.template.metadata.annotations or {}).get(TAG_ANNOTATION) == tag]
 
 
 def replicas_by_revision(rest: Rest, namespace: str, *, timeout_s: float = TIMEOUT_S) -> dict[str, int]:
@@ -169,8 +176,8 @@ def replicas_by_revision(rest: Rest, namespace: str, *, timeout_s: float = TIMEO
     Raises:
         RestError: The ReplicaSets could not be listed.
     """
-    replica_sets = _replica_sets(rest, namespace, timeout_s)
-    return {revision_of(r.labels): 1 if r.spec.replicas is None else r.spec.replicas for r in replica_sets}
+    listed = _replica_sets(rest, namespace, timeout_s)
+    return {revision_of(r.labels): 1 if r.spec.replicas is None else r.spec.replicas for r in listed}
 
 
 def _replica_sets(rest: Rest, namespace: str, timeout_s: float = TIMEOUT_S) -> list[ReplicaSet]:
@@ -204,6 +211,8 @@ def read_state(context: ExperimentContext) -> RolloutState:
         missing=max(0, desired_replicas(workload) - len(pods)),
         kept=len(kept_pods(workload)),
         bounds=rollout_bounds(workload),
+        old_uids=frozenset(pod.metadata.uid for pod in pods if TAG_ANNOTATION not in pod.annotations),
+        new_uids=frozenset(pod.metadata.uid for pod in new),
     )
 
 
@@ -211,6 +220,17 @@ def rollout_states(observation: Observation) -> list[tuple[float, RolloutState]]
     """Return `(time, state)` for each change of the rollout since the injection."""
     changes = observation.changes_to(f"revisions/{observation.context.app_name}")
     return [(change.at, change.new) for change in changes if change.new is not None]
+
+
+def lost_pods(states: Sequence[RolloutState]) -> set[str]:
+    """Return the UIDs of the pods that went away during a rollout, unless its controller accounts for all of them.
+
+    At a constant number of replicas, a rollout neither removes a new pod nor creates an old one.
+    """
+    steps = [(before, after) for before, after in pairwise(states) if after.new_desired]
+    if not any(before.new_uids - after.new_uids or after.old_uids - before.old_uids for before, after in steps):
+        return set()
+    return {uid for before, after in steps for uid in before.uids - after.uids}
 
 
 def widest_bounds(observation: Observation) -> RolloutBounds:
@@ -278,23 +298,8 @@ def restore_deployment(
     revert_template(rest, app, tag, probes)
     if kind in CONTROLLER_REVISION_KINDS:
         controller_revisions.remove(rest, app, tag)
-        return
-    replacement = Replacement()
-    for _ in replacement.attempts(POLL_S):
-        remaining = tagged_replica_sets(rest, namespace, tag)
-        if not remaining:
-            return
-        replacement.note(sum(each.status.replicas for each in remaining))
-        for replica_set in remaining:
-            if not replica_set.spec.replicas and not replica_set.status.replicas:
-                path = resource_path("apps/v1/replicasets", namespace, replica_set.name)
-                rest.delete_by_uid(path, replica_set.metadata.uid)
-        current = rest.find(api_path(app), Deployment) if kind == DEPLOYMENT else None
-        if current and current.spec.paused and any(replica_set.spec.replicas for replica_set in remaining):
-            raise IncompleteRollbackError(f"somebody has paused {app}; it keeps pods of the test until it is resumed")
-    if current and not probes and any(old.spec.template.spec != current.spec.template.spec for old in remaining):
-        raise IncompleteRollbackError(f"a newer release of {app} is stuck; pods of the test serve until it is fixed")
-    raise replacement.stalled(str(app))
+    else:
+        replica_sets.remove(rest, app, lambda: tagged_replica_sets(rest, namespace, tag), is_harmless=not probes)
 
 
 @rollback_action("restore-deployments")

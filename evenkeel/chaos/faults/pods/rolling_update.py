@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import secrets
 import time
+import zlib
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 from typing import Any, TypeVar
@@ -114,11 +115,20 @@ def _footprint(context: ExperimentContext) -> Footprint:
 def _parts(context: ExperimentContext, victim: Victim) -> list[tuple[ExperimentContext, Victim]]:
     """Return the context and the victim of each rollout. A tag identifies the revision of one workload."""
     if not victim.members:
-        return [(context, victim)]
+        return [(context, replace(victim, tag=_lasting_tag(context, victim) or victim.tag))]
     return [
-        (each, replace(victim, name=each.app_name, members=(), tag=f"{victim.tag}-{index}"))
+        (
+            each,
+            replace(victim, name=each.app_name, members=(), tag=_lasting_tag(each, victim) or f"{victim.tag}-{index}"),
+        )
         for index, each in enumerate(targeted(context))
     ]
+
+
+def _lasting_tag(context: ExperimentContext, victim: Victim) -> str:
+    """The role `edit` can't delete a ControllerRevision. Every run reuses one, or they would displace the history."""
+    may_stay = victim.kind in application.CONTROLLER_REVISION_KINDS and victim.target == GOOD_REVISION_TARGET
+    return f"{victim.target}-{zlib.crc32(context.app.encode()):08x}" if may_stay else ""
 
 
 def _for_each_workload(find: Callable[[Observation], list[_Found]]) -> Callable[[Observation], list[_Found]]:
@@ -185,7 +195,7 @@ class RollingUpdate(Fault):
         dry_run=dry_run,
         permissions=(
             Permission("patch", "deployments", "apps", APP_NAMESPACE),
-            *allow("list delete", "replicasets", "apps", APP_NAMESPACE),
+            *allow("list create delete", "replicasets", "apps", APP_NAMESPACE),
         ),
     )
     disruption = Disruption(safeguards=(require_working_strategy,), footprints=rollout_footprints)
@@ -247,7 +257,8 @@ def _roll_out(context: ExperimentContext, victim: Victim) -> None:
 def _revision_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
     """Return the state of the revision with this run's tag. A ControllerRevision also appears if no pod is replaced."""
     if context.applications[0].kind in application.CONTROLLER_REVISION_KINDS:
-        names = [each.name for each in controller_revisions.tagged(context.rest, victim.namespace, victim.tag)]
+        tagged = controller_revisions.tagged(context.rest, victim.namespace, victim.tag)
+        names = [f"{revision.name} (number {revision.revision})" for revision in tagged]
         uids = sorted(pod.metadata.uid for pod in context.app_pods() if not pod.metadata.deletion_timestamp)
         return {"new ControllerRevision": ", ".join(names) or "none", "UIDs of the pods": ", ".join(uids)}
     replica_sets = revisions.tagged_replica_sets(context.rest, victim.namespace, victim.tag)

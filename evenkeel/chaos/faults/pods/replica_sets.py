@@ -1,0 +1,56 @@
+"""Removes the ReplicaSets of a test revision, once its workload has the earlier template again."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from evenkeel.chaos.context.application import DEPLOYMENT, Application, api_path
+from evenkeel.chaos.faults.pods.rollback_progress import Replacement
+from evenkeel.chaos.safety.blast_radius import read_pods
+from evenkeel.chaos.safety.rollback import IncompleteRollbackError
+from evenkeel.kube.objects.workload import Deployment, ReplicaSet
+from evenkeel.kube.rest import Rest, resource_path
+
+POLL_S = 0.25
+
+
+def remove(
+    rest: Rest, app: Application, find: Callable[[], Sequence[ReplicaSet]], *, is_harmless: bool = False
+) -> None:
+    """Delete the ReplicaSets that `find` returns, each when the controller has replaced its pods.
+
+    The pods of a revision that `is_harmless` differ from the earlier ones only by an annotation.
+
+    Raises:
+        IncompleteRollbackError: Somebody else's pause or release keeps the pods from being replaced.
+        RollbackError: They are not replaced in time.
+        RestError: A request failed.
+    """
+    replacement = Replacement()
+    remaining: Sequence[ReplicaSet] = ()
+    for _ in replacement.attempts(POLL_S):
+        current = rest.find(api_path(app), Deployment) if app.kind == DEPLOYMENT else None
+        if current and 0 < current.status.observed_generation < current.metadata.generation:
+            continue  # the controller may still create the revision
+        if not (remaining := find()):
+            return
+        replacement.note(sum(replica_set.status.replicas for replica_set in remaining))
+        awaited = _with_running_pods(rest, app) if current and current.spec.strategy.type == "Recreate" else ()
+        for replica_set in remaining:
+            if not (replica_set.spec.replicas or replica_set.status.replicas or replica_set.name in awaited):
+                path = resource_path("apps/v1/replicasets", app.namespace, replica_set.name)
+                rest.delete_by_uid(path, replica_set.metadata.uid)
+        if current and current.spec.paused and any(replica_set.spec.replicas for replica_set in remaining):
+            raise IncompleteRollbackError(f"somebody has paused {app}; it keeps pods of the test until it is resumed")
+    if current and is_harmless and any(old.spec.template.spec != current.spec.template.spec for old in remaining):
+        raise IncompleteRollbackError(f"a newer release of {app} is stuck; pods of the test serve until it is fixed")
+    raise replacement.stalled(str(app))
+
+
+def _with_running_pods(rest: Rest, app: Application) -> set[str]:
+    """Return the names of the controllers that still have pods. Their status leaves out terminating ones.
+
+    The strategy Recreate finds the pods that it must wait for through their ReplicaSet. Without that, it would start
+    their successors beside them.
+    """
+    return {pod.controller.name for pod in read_pods(rest, app.namespace) if pod.controller and not pod.finished}
