@@ -65,6 +65,12 @@ def test_the_overhead_of_the_cluster_is_not_other_work(overhead: float, other_sh
     assert measured.starved == starved
 
 
+def test_the_idle_time_around_a_fault_does_not_hide_its_overload() -> None:
+    waited_s = {0: 0, 60: 6, 80: 25, 140: 31}
+    readings = [replace(reading(at, cluster=1, other=0), waited_s=seconds) for at, seconds in waited_s.items()]
+    assert starvation.cpu_wait_at(readings, 61) == 0.95
+
+
 def test_counter_reset_gives_no_measurement() -> None:
     readings = [reading(10, cluster=1, other=1), reading(20, cluster=1, other=1, waiting=0)]
     assert starvation.contention(readings) is None

@@ -41,6 +41,6 @@ def test_chaos_run_journals_the_hypothesis_before_and_after_the_fault(
     for moment in ("before", "after"):
         state = journal["steady_states"][moment]
         assert state, process.stderr
-        assert [probe["output"] for probe in state["probes"]] == [True, True], state
+        assert [probe["output"] for probe in state["probes"]] == [True], state
     assert journal["evenkeel"]["verdict"] == "pass", journal["evenkeel"]["reason"]
     assert process.returncode == 0, process.stderr

@@ -8,6 +8,7 @@ import signal
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from evenkeel.base.result.model import Verdict
 from evenkeel.chaos.safety.leftovers import find
@@ -23,6 +24,15 @@ def test_killed(chaos):
         with chaos.fault("rolling-update"):
             pass
         os.kill(os.getpid(), signal.SIGKILL)
+"""
+PATCH = """
+from pathlib import Path
+from evenkeel.testing import eventually
+
+def test_patch(chaos):
+    with chaos.patched("deployment/web", {"spec": {"template": {"metadata": {"labels": {"patched": "yes"}}}}}):
+        Path("patched").touch()
+        eventually(lambda: not Path("patched").exists(), within_s=60)
 """
 ROLLOUTS = """
 def test_rollouts(chaos):
@@ -116,6 +126,21 @@ def test_rollouts_keep_the_revisions_that_a_team_may_return_to(staging: Staging)
     assert (before - history(), len(history() - before)) == (set(), 1), "only one ControllerRevision stays"
     staging.kubectl("rollout", "undo", "deployment/web")
     assert "RELEASE" not in staging.kubectl("get", "deployment/web", "-ojsonpath={.spec.template}")
+
+
+def test_a_pause_during_a_patch_is_kept_and_named(staging: Staging) -> None:
+    staging.deploy(*service("web", replicas=1))
+    staging.use_role()
+    marker = staging.directory / "patched"
+    with ThreadPoolExecutor() as pool:
+        test = pool.submit(run_own_tests, staging, PATCH, f"--app={staging.name}/web")
+        eventually(marker.exists, within_s=120)
+        staging.kubectl("rollout", "pause", "deployment/web")
+        marker.unlink()
+        assert "somebody has paused" in test.result(timeout=120).stdout
+    spec = json.loads(staging.kubectl("get", "deployment/web", "-ojsonpath={.spec}"))
+    assert spec["paused"]
+    assert "patched" not in spec["template"]["metadata"]["labels"]
 
 
 def test_the_watchdog_replaces_the_pods_that_started_with_a_patch(staging: Staging) -> None:

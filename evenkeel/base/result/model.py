@@ -456,6 +456,9 @@ class Experiment(Struct, kw_only=True):
         default="", name="stopped"
     )
     starvation: Annotated[str, Meta(description="how other processes starved the nodes' host, if they did")] = ""
+    cpu_wait: Annotated[
+        float, Meta(description="the share of the fault's time in which processes of the nodes' host waited for a CPU")
+    ] = 0.0
     interference: Annotated[str, Meta(description="what others changed during it, if that may explain a failure")] = ""
     repeated: Annotated[bool, Meta(description="it ran twice, because of starvation or interference at first")] = False
     proof: Proof = Proof()

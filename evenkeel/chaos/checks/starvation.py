@@ -62,6 +62,14 @@ def contention(readings: Sequence[CpuUsage | None]) -> Contention | None:
     )
 
 
+def cpu_wait_at(readings: Sequence[CpuUsage | None], moment: float) -> float:
+    """Return the `cpu_wait_fraction` between the two readings around a monotonic time, or 0 if it was not measured."""
+    for before, after in pairwise(filter(None, readings)):
+        if before.sampled_at <= moment < after.sampled_at and (interval := _between(before, after)):
+            return interval.cpu_wait_fraction
+    return 0.0
+
+
 def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:
     elapsed_s = after.sampled_at - before.sampled_at
     if elapsed_s < MIN_CPU_READING_INTERVAL_S or after.waited_s < before.waited_s:

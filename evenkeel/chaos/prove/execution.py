@@ -87,11 +87,9 @@ class Executor:
                 self._require_clients(application, application.clients, fault, steady)
             application = replace(application, failing=frozenset(self.repairer.broken))
             kills = self._liveness_kills(application)
-            cpu_usage = [traffic.context.cluster.cpu_usage()]
             result, times, unused = self._inject(application, fault, settings, remaining_s)
             if times is None or self.repairer.was_interrupted():
                 return result, None
-            contention = starvation.contention([*cpu_usage, traffic.context.cluster.cpu_usage()])
             healthy = min(times.healthy, time.monotonic())
             self._watch(application, fault, times.injected, healthy, max(WATCH_S, watch_s))
             requests = traffic.requests()
@@ -109,7 +107,7 @@ class Executor:
                 failing=traffic.failing() - self.repairer.broken,
                 liveness_kills=self._liveness_kills(application) - kills,
                 unused=unused,
-                cpu_wait=contention.cpu_wait_fraction if contention else 0.0,
+                cpu_wait=result.cpu_wait,
             )
         if not experiments.needs_own_probes(fault, settings):
             result = structs.replace(result, targets=_targets(application, trial))
@@ -163,6 +161,8 @@ class Executor:
             return result, _times_of(result), []
         blocks = [self._block(each, is_inner=index > 0) for index, each in enumerate(prepared)]
         unused: list[str] = []
+        cluster = self.traffic.context.cluster
+        usage_before = cluster.cpu_usage()
         with ExitStack() as stack:
             if fault.kind is Stage.SLOW:
                 stack.enter_context(self.traffic.doubled([subject.service for subject in fault.subjects]))
@@ -186,6 +186,7 @@ class Executor:
         if any(each.times.injected == inf or each.cut_short for each in runs):
             return result, None, []
         times = structs.replace(runs[0].times, rollback_started=min(each.times.rollback_started for each in runs))
+        result.cpu_wait = starvation.cpu_wait_at([usage_before, cluster.cpu_usage()], times.injected)
         return result, times, unused
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:

@@ -103,6 +103,16 @@ def test_pod_joins_the_mesh_and_takes_no_other_label(
     assert placement.labels == {"sidecar.istio.io/inject": "true", **placements.LABELS}
 
 
+def test_a_mesh_with_an_unknown_proxy_is_recognized_by_its_redirection(
+    api: FakeApi, context: ExperimentContext
+) -> None:
+    redirect = {"name": "redirect", "image": "proxy:1", "securityContext": {"capabilities": {"add": ["NET_ADMIN"]}}}
+    for pod in api.list_objects(PODS):
+        pod["spec"]["containers"].append({"name": "dataplane", "image": "proxy:1"})
+        pod["spec"]["initContainers"] = [redirect]
+    assert placements.usable(context, [CONNECT, routes.DNS_TARGET]) == [routes.DNS_TARGET]
+
+
 def test_a_tcp_connect_is_never_sent_through_a_mesh_proxy(api: FakeApi, context: ExperimentContext) -> None:
     assert placements.usable(context, [CONNECT]) == [CONNECT]
     join_mesh(api)
