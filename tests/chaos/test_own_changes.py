@@ -622,6 +622,16 @@ def test_a_value_that_others_overwrite_is_kept_and_named(
     assert {"helm", "data.mode", shop.app} <= set(result()["interference"].split())
 
 
+def test_a_change_to_the_targets_config_map_is_named(shop: Shop, chaos: Chaos, result: Callable[[], Any]) -> None:
+    path = shop.create("configmaps", data={"mode": "old"})
+    volumes = [{"name": "settings", "configMap": {"name": "web"}}]
+    shop.rest.merge(shop.deployment, {"spec": {"template": {"spec": {"volumes": volumes}}}})
+    shop.roll_out()
+    with shop.controlled(), chaos.patched(f"deploy/{shop.app}", {"spec": {"replicas": 3}}):
+        shop.change_as("helm", path, {"data": {"mode": "released"}})
+    assert {"helm", "data.mode", "ConfigMap"} <= set(result()["interference"].split())
+
+
 def test_an_inner_patch_of_the_same_field_does_not_end_the_outer_one(
     shop: Shop, accepting: Chaos, result: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -43,6 +43,7 @@ class Injection(msgspec.Struct):
     after: Evidence = {}
     rollback: Rollback | None = None
     journal_entry: int | None = None
+    is_rollback_incomplete: bool = False  # the rest is up to a person
     retries: Retries = msgspec.field(default_factory=Retries)
 
 

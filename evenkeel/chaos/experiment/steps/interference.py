@@ -13,9 +13,10 @@ from evenkeel.chaos.context.edges import ServiceName
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, targeted
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults.changes import stale_pods
 from evenkeel.chaos.faults.pods import revisions
 from evenkeel.chaos.faults.pods.rolling_update import ROLLBACK_TARGET
-from evenkeel.chaos.history.outside_changes import SPEC, Field, OutsideChange, Scaling
+from evenkeel.chaos.history.outside_changes import SPEC, Field, Manifest, OutsideChange, Scaling
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.blast_radius import read_pods
 from evenkeel.kube.admission import EXCEEDED_QUOTA
@@ -27,7 +28,7 @@ from evenkeel.kube.rest import resource_path
 
 
 def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
-    """Return the fields to watch in the block's applications, its dependencies and their Services, by API path."""
+    """Return the fields to watch by API path: of the block's workloads, and of their Services and ConfigMaps."""
     apps = list(run.context.applications)
     for edge in run.context.edges:
         if isinstance(edge.dependency, ServiceName):
@@ -35,12 +36,17 @@ def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
             with suppress(ClusterError):  # it may have no workload, or be in a namespace that the user can't read
                 apps.append(application.resolve(run.context.rest, called))
     paths = [application.api_path(app) for app in apps if not app.is_known_by_pods]
+    config_maps: list[str] = []
     for app in (app for app in apps if not app.is_custom and app not in run.context.bystanders):
         with suppress(ClusterError):
             services, _ = routes.services_of(run.context.rest, app)
             # An operator may change its own Services as part of a failover.
             paths += [resource_path("services", *service.key) for service in services if not service.controller]
-    return {path: [SPEC] for path in paths}
+            if not app.is_known_by_pods:
+                names = stale_pods.config_maps(run.context.rest.get(application.api_path(app), Manifest))
+                config_maps += [resource_path("configmaps", app.namespace, name) for name in sorted(names)]
+    watched: dict[str, list[Field]] = {path: [SPEC] for path in paths}
+    return watched | {path: [("data",)] for path in config_maps}
 
 
 def record(run: ExperimentRun, change: OutsideChange) -> None:

@@ -31,6 +31,7 @@ logger = logging.getLogger("evenkeel.experiments")
 POLL_S = 0.2
 HEALTH_POLL_S = 1.0  # lists of nodes and control-plane pods are large, and take CPU time from the recovery
 ROLLBACK_TIMEOUT_S = 60.0
+AFTER_INCOMPLETE_ROLLBACK_S = 20.0  # the block can't pass any more, and a paused rollout never finishes
 NODE_REPLACEMENT_TIMEOUT_FACTOR = (
     3  # a new machine has to be provisioned and to pull its images, where an old one only boots
 )
@@ -156,6 +157,7 @@ def roll_back(run: ExperimentRun) -> None:
         others = frozenset(entry.id for entry in journal.entries() if entry.id != run.injection.journal_entry)
         result = heal_journal(journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, keep=others)
         run.problems += result.incomplete
+        run.injection.is_rollback_incomplete |= bool(result.incomplete)
         if result.failed:
             raise RollbackFailedError(f"rollback failed: {'; '.join(result.failed)}; run `evenkeel cluster heal`")
     run.times.rollback_finished = run.clock.now()
@@ -167,12 +169,14 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
     Return the problems that remain after a timeout, and otherwise an empty string.
     """
     experiment = run.experiment
-    if experiment.healthy_within_s:
-        progress.report(f"waiting for a healthy cluster, for up to {experiment.healthy_within_s:.0f} s")
+    timeout_s = experiment.healthy_within_s
+    if run.injection.is_rollback_incomplete:
+        timeout_s = min(timeout_s, AFTER_INCOMPLETE_ROLLBACK_S)
+    if timeout_s:
+        progress.report(f"waiting for a healthy cluster, for up to {timeout_s:.0f} s")
     healthy_since = NEVER
     problems: list[str] = ["not checked yet"]
     started = run.clock.now()
-    timeout_s = experiment.healthy_within_s
     for _ in attempts(NEVER, HEALTH_POLL_S):
         if run.is_ending_early:
             return ""

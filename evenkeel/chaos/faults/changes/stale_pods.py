@@ -79,6 +79,11 @@ def namespace_of(patched: Manifest) -> str:
     return str(patched["metadata"].get("namespace") or patched["metadata"]["name"])
 
 
+def config_maps(workload: Manifest) -> set[str]:
+    """Return the names of the ConfigMaps that the pods of a workload read."""
+    return set(_references(workload.get("spec"), _READ_AT_START["ConfigMap"])) - {""}
+
+
 def _readers(spec: Manifest, keys: Collection[str], name: str) -> set[str]:
     volumes = {volume["name"] for volume in spec.get("volumes", ()) if name in _references(volume, keys)}
     return {
