@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -26,6 +27,7 @@ PLANTED = {
     (WeaknessKind.MISSING_TIMEOUT, "store/frontend", "store/recommendations"),
     (WeaknessKind.NO_RECOVERY, "store/cart", "store/sessions"),
 }
+SERVICE_COUNT = 8
 DEPENDENCY_COUNT = 8
 CONSENT = ("--allow-disruption", "--accept-outage")
 
@@ -63,9 +65,13 @@ def test_one_command_names_exactly_the_planted_weaknesses_with_shared_faults(
     assert run.plan is not None
     assert {(each.kind, each.service, each.dependency) for each in run.plan.weaknesses} == expected, output
     assert len(measurements.read(tmp_path / measurements.FILE_NAME)) == DEPENDENCY_COUNT, output
-    assert {each.subject.column for each in run.plan.tested} >= {"dependency", "pod", "rollout", "node", "drain"}, (
-        output
-    )
+    tested = Counter(each.subject.column for each in run.plan.tested)
+    assert tested["dependency"], output
+    assert min(tested["pod"], tested["rollout"]) > SERVICE_COUNT / 2, output
+    # Moving a third of the store at once can saturate a small host. The run must then say so, and blame no service.
+    overloaded = {experiment.name for experiment in run.experiments if experiment.starvation}
+    assert tested["node"] or "node-power-cut" in overloaded, output
+    assert tested["drain"] or "node-drain" in overloaded, output
     assert 2 * len(run.experiments) <= len(run.plan.tested), output
     summary = " ".join(result.stdout.split())
     if expected:

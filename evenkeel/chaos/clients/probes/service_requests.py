@@ -33,6 +33,7 @@ from evenkeel.chaos.clients.probes import client, placements, routes, startup, u
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.served import LOGIN_PAGE, Sent
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
+from evenkeel.chaos.clients.traffic.outages import RESOLUTION_S
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.calls import Call, CallHistory
@@ -43,6 +44,7 @@ HANG_S = 10.0  # the longest timeout that a probe pod supports
 DEFAULT_TIMEOUT_S = 2.0
 HEALTH_INTERVAL_S = 0.25  # a database may start a process for each connection
 SESSION_INTERVAL_S = 0.5
+MAX_INTERVAL_S = RESOLUTION_S / 2  # of new connections; with fewer, every pause between two might hide an outage
 TRIAL_S = 1.5  # for which a request that nobody has defined must succeed before it is used
 WARM_UP_S = 60.0  # for which a service with new containers may keep failing, before that counts as lasting
 LIFETIME_S = 3600.0  # the pods then end by themselves
@@ -232,7 +234,7 @@ def _manners(target: Target) -> Iterator[Target]:
         yield target
         return
     halved = replace(target, interval_s=2 * target.interval_s)
-    yield halved
+    yield replace(target, interval_s=min(halved.interval_s, MAX_INTERVAL_S))
     yield replace(halved, name=target.name + KEPT_ALIVE, reuse=True)
     if not target.outside:
         interval_s = max(halved.interval_s, SESSION_INTERVAL_S)
