@@ -57,7 +57,7 @@ def failed_with_least_rights(lab: Lab, directory: Path, tests: Collection[Path],
     on_nodes = [file for file in tests if re.search("dependency-block|dependency-delay|pod-cut-off", file.read_text())]
     with team.editor(lab, incidents.NAMESPACE, directory) as editor:
         failed = failed_tests(directory, [file for file in tests if file not in on_nodes], team.options(editor))
-    return failed | (failed_tests(directory, on_nodes, disruptor) if on_nodes else set())
+    return failed | failed_tests(directory, on_nodes, disruptor)
 
 
 @pytest.mark.parametrize("cases", GROUPS.values(), ids=GROUPS)

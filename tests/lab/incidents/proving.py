@@ -52,6 +52,8 @@ def prove(
 
 def failed_tests(directory: Path, files: Collection[Path], account: Sequence[str]) -> set[str]:
     """Run tests that `prove` wrote, and return the names of those that failed. None may be skipped or have an error."""
+    if not files:  # pytest would collect the whole directory
+        return set()
     done = _run("pytest", directory, "-pevenkeel.testing", "--junitxml=junit.xml", *map(os.fspath, files), *account)
     cases = list(ElementTree.parse(directory / "junit.xml").iter("testcase"))
     assert len(cases) == len(files), done.stdout
