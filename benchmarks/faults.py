@@ -29,10 +29,10 @@ sys.path.insert(0, str(ROOT))
 from benchmarks.timings import log, machine  # noqa: E402
 from evenkeel.base.result.model import Check, Cluster, Experiment, Profile, Run, Target, Verdict, timestamp  # noqa: E402
 from evenkeel.base.timing.waiting import attempts  # noqa: E402
-from evenkeel.chaos import interrupt, runner  # noqa: E402
 from evenkeel.chaos.context.settings import Settings  # noqa: E402
+from evenkeel.chaos.experiment import runner  # noqa: E402
 from evenkeel.chaos.faults import catalogue  # noqa: E402
-from evenkeel.chaos.safety import run_namespace  # noqa: E402
+from evenkeel.chaos.safety import interrupt, run_namespace  # noqa: E402
 from evenkeel.kube.client import connect  # noqa: E402
 from evenkeel.kube.clusters import discovery  # noqa: E402
 from evenkeel.report import runs  # noqa: E402

@@ -26,9 +26,8 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from evenkeel.base import profile as profiles  # noqa: E402
-from evenkeel.chaos import experiment  # noqa: E402
 from evenkeel.chaos.context.settings import Settings  # noqa: E402
-from evenkeel.chaos.faults import catalogue  # noqa: E402
+from evenkeel.chaos.faults import catalogue, experiment  # noqa: E402
 from evenkeel.kube.clusters.cluster import Cluster  # noqa: E402
 from tests.lab import killing  # noqa: E402
 from tests.lab.killing import Kill  # noqa: E402

@@ -40,7 +40,7 @@ from benchmarks.predicted.testbed import NotReadyError, Testbed, deploy_testbed 
 from evenkeel.base import profile as profiles  # noqa: E402
 from evenkeel.base.confidentiality import private_files  # noqa: E402
 from evenkeel.base.result.matrix import Matrix, Scenario  # noqa: E402
-from evenkeel.chaos import runner  # noqa: E402
+from evenkeel.chaos.experiment import runner  # noqa: E402
 from evenkeel.chaos.safety.interrupt import graceful_shutdown  # noqa: E402
 from evenkeel.chaos.safety.state import state_directory  # noqa: E402
 from evenkeel.kube.client import connect  # noqa: E402

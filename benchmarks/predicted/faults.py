@@ -86,7 +86,7 @@ class Drain(TargetedFault, NodeDrain):
     """A drain that tolerates blocked evictions, so that the other services can still be measured."""
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        cordon(context.rest, victim.node, unschedulable=True)
+        cordon(context.rest, victim.node)
         with suppress(ClusterError):
             evict_all(context.rest, victim.node, DRAIN_TIMEOUT_S)
         remaining = evictable(context.rest, victim.node)

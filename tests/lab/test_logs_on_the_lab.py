@@ -47,6 +47,7 @@ def test_surviving_log_store_has_every_line_exactly_once(lab: Lab, tmp_path: Pat
             accept_outage=True,
             run_directory=str(tmp_path),
             app=f"StatefulSet/{NAMESPACE}/victorialogs",
+            app_url=f"http://{access.address(30109)}/health",
         )
         access.rest.post(PODS, WRITER)
         try:

@@ -11,6 +11,7 @@ import pytest
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.run import run
 from evenkeel.kube.clusters.systems import NAMESPACE, SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.lab import Lab
@@ -44,9 +45,11 @@ def test_both_stores_have_every_acknowledged_trace_after_one_was_killed(lab: Lab
             accept_outage=True,
             run_directory=str(tmp_path),
             app=f"StatefulSet/{NAMESPACE}/jaeger",
+            app_url=f"http://{access.address(30110)}/api/services",
         )
         try:
-            result = runner.run("container-kill", run_settings)
+            experiment, fault = runner.find_experiment("container-kill")
+            result = run(experiment, run_settings, fault, may_repeat=False)  # a repetition would kill the other store
         finally:
             stop_event.set()
             sender.join()

@@ -181,7 +181,7 @@ class Trial:
         """Delete a pod of the service without a grace period, as F-01 does. The one beside its client matters most."""
         pods = sorted(_list(self.rest, "pods", self.namespace), key=lambda pod: pod["spec"]["nodeName"] != SAFE_NODE)
         victim = next(pod["metadata"] for pod in pods if workload_name(pod) == service.name)
-        self.rest.delete_by_uid(resource_path("pods", self.namespace, victim["name"]), victim["uid"], immediately=True)
+        self.rest.delete_by_uid(resource_path("pods", self.namespace, victim["name"]), victim["uid"], grace_s=0)
         _settle(self.rest, self.namespace)
 
     def _roll_out(self, services: Sequence[Service]) -> None:

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import SamplesError, conclusive
-from evenkeel.chaos.clients.probes import served
+from evenkeel.chaos.clients.probes import routes, served
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.clients.traffic import locustfile, outages
 from evenkeel.chaos.context.application import Application
@@ -51,6 +51,8 @@ def _refuse(run: ExperimentRun, measurement: Measurement, sent: Sequence[Sent]) 
     if has_other_client or not context.applications:
         return
     try:
+        if _is_measured_through_caller(run, measurement):
+            return
         victim = run.fault.select(context, run.experiment.target)
         own_probes = probe_targets(run.fault.observers, context)
     except ClusterError:
@@ -61,6 +63,15 @@ def _refuse(run: ExperimentRun, measurement: Measurement, sent: Sequence[Sent]) 
             f"refused: nothing would measure {context.app} ({_judge(run, context.applications[0], sent).detail}); "
             "define a request to its Service under `probes` in the policy, or pass --app-url"
         )
+
+
+def _is_measured_through_caller(run: ExperimentRun, measurement: Measurement) -> bool:
+    """A workload without a Service can get no request of its own, so the user names a caller with one after it."""
+    context, probes = run.context, measurement.profile_probes
+    has_caller = any(
+        probe.functional and probe.application != context.app for probe in (*probes.inside, *probes.outside)
+    )
+    return has_caller and not routes.services_of(context.rest, context.applications[0])[0]
 
 
 def results(run: ExperimentRun, measurement: Measurement, result: Result) -> list[ServiceResult]:
