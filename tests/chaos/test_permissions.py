@@ -16,7 +16,7 @@ from evenkeel.chaos.experiment import role, runner
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.safety import blast_radius
+from evenkeel.chaos.safety import blast_radius, staged_updates
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.kube.clusters.cluster import Capability
 from tests.chaos.fake_api import FakeApi, kube_proxy
@@ -70,7 +70,8 @@ def test_a_role_for_one_fault_grants_what_it_declares_and_nothing_else(fault: Fa
     allowed = granted(documents(fault))
     declared = [*preparation.common_permissions(SHOP), *(p.within("shop") for p in fault.requirements.permissions)]
     declared += client.SECRET_PERMISSIONS
-    declared += blast_radius.PERMISSIONS if role.reaches_other_namespaces(fault) else ()
+    if role.reaches_other_namespaces(fault):
+        declared += [*blast_radius.PERMISSIONS, *staged_updates.PERMISSIONS]
     assert [p for p in declared if not any(covers(a, p) for a in allowed)] == []
     assert [a for a in allowed if a not in declared] == []
 
@@ -99,6 +100,7 @@ def test_fault_uses_exactly_the_permissions_that_it_declares(api: FakeApi, setti
     common += preparation.common_permissions(settings.applications, has_clients=False)
     common.append(Permission("list", "leases", "coordination.k8s.io"))  # optional: finds runs in single namespaces
     common.append(Permission("list", "endpointslices", "discovery.k8s.io"))  # optional: Services of other namespaces
+    common.append(Permission("list", "services", "", "reference"))  # optional: notices what others change in them
     declared = [
         *common,
         *(p.within(settings.applications[0].namespace) for p in catalogue.fault(id_).requirements.permissions),

@@ -23,6 +23,7 @@ NOT_OUR_PROSE = {
     "control_plane.py": {"error.reason"},
     "defects.py": {"condition.message"},
     "helm.py": {"message"},
+    "interference.py": {"condition.message", "event.message"},
     "pod_lives.py": {"event.message"},
     "rollout.py": {"status.state.waiting.reason"},
     # These are labels from a closed set, which the same constants write and read.
