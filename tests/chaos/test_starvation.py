@@ -9,9 +9,10 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.model import Bucket
 from evenkeel.chaos.checks import starvation
+from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.result import FAIL, Check, Result, Target
+from evenkeel.chaos.experiment import run, runner
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict
 from evenkeel.kube.clusters.nodes.operations import NodeOperations
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
 from tests.chaos.fake_api import PODS, FakeApi
@@ -101,6 +102,13 @@ def test_a_cluster_that_never_recovers_fails_on_a_starved_machine(
     share_machine(monkeypatch, other=1)
     api.replaces_pods = False
     assert (runner.run("pod-kill", settings).verdict, kills(api)) == ("fail", 1)
+
+
+@pytest.mark.parametrize(("verdict", "is_repeated"), [(UNKNOWN, True), (FAIL, False)])
+def test_a_late_recovery_is_repeated_only_if_a_slow_poll_left_it_open(verdict: Verdict, is_repeated: bool) -> None:
+    late = Check(name="replacement-ready", verdict=verdict, seconds=5.45, budget_s=5)
+    shared = Check(name=starvation.SHARED_MACHINE_CHECK, verdict=PASS)
+    assert bool(run._stall(ExperimentRecord(checks=(late, shared)))) == is_repeated
 
 
 def test_starvation_explains_only_moderate_delays() -> None:

@@ -55,11 +55,16 @@ def run(
 
 
 def _stall(record: ExperimentRecord) -> str:
-    """Describe a pause of a prober that has cost a verdict. On a small machine, the cluster itself can cause one."""
+    """Describe a pause in measuring that has cost a verdict. On a small machine, the cluster itself can cause one."""
+    if all(check.name != SHARED_MACHINE_CHECK for check in record.checks):
+        return ""
     unknown = (target for target in record.targets if target.verdict == UNKNOWN and target.budget_s is not None)
-    has_stalled = any(gap.why in _STALLS for target in unknown for gap in target.probe_gaps)
-    shares_machine = any(check.name == SHARED_MACHINE_CHECK for check in record.checks)
-    return "the prober got no CPU for a moment" if has_stalled and shares_machine else ""
+    if any(gap.why in _STALLS for target in unknown for gap in target.probe_gaps):
+        return "the prober got no CPU for a moment"
+    for check in record.checks:
+        if check.verdict == UNKNOWN and check.budget_s is not None and (check.seconds or 0) > check.budget_s:
+            return f"{check.name} was seen too late to tell whether it met its limit"
+    return ""
 
 
 def _choose_attempt(first: Conclusion, second: Conclusion) -> Conclusion:
