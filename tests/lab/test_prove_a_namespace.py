@@ -66,12 +66,8 @@ def test_one_command_names_exactly_the_planted_weaknesses_with_shared_faults(
     assert {(each.kind, each.service, each.dependency) for each in run.plan.weaknesses} == expected, output
     assert len(measurements.read(tmp_path / measurements.FILE_NAME)) == DEPENDENCY_COUNT, output
     tested = Counter(each.subject.column for each in run.plan.tested)
-    assert tested["dependency"], output
+    assert set(tested) >= {"dependency", "pod", "rollout", "node", "drain"}, output
     assert min(tested["pod"], tested["rollout"]) > SERVICE_COUNT / 2, output
-    # Moving a third of the store at once can saturate a small host. The run must then say so, and blame no service.
-    overloaded = {experiment.name for experiment in run.experiments if experiment.starvation}
-    assert tested["node"] or "node-power-cut" in overloaded, output
-    assert tested["drain"] or "node-drain" in overloaded, output
     assert 2 * len(run.experiments) <= len(run.plan.tested), output
     summary = " ".join(result.stdout.split())
     if expected:

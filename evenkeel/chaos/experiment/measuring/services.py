@@ -66,7 +66,7 @@ def _refuse(run: ExperimentRun, measurement: Measurement, sent: Sequence[Sent]) 
 
 
 def _is_measured_through_caller(run: ExperimentRun, measurement: Measurement) -> bool:
-    """A workload without a Service can get no request of its own, so the user names a caller with one after it."""
+    """Return whether the target has no Service, and the policy probes another application that `--app` names."""
     context, probes = run.context, measurement.profile_probes
     has_caller = any(
         probe.functional and probe.application != context.app for probe in (*probes.inside, *probes.outside)
