@@ -92,6 +92,8 @@ def from_options(context: ExperimentContext, settings: Settings) -> list[Target]
         return []
     # A provider's URL leads to its reference application, whatever --app names.
     backend = context.applications[0] if settings.app_url else Settings().applications[0]
+    if context.on is not None and str(backend) not in map(str, context.applications):
+        return []  # an unrelated application must not decide the verdict of an aimed fault
     try:
         target = Target(
             name="app",
