@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from evenkeel.chaos.clients.probes import user_probes
 from evenkeel.chaos.clients.traffic import locustfile
+from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import preflight
@@ -164,13 +165,17 @@ def test_a_url_or_locustfile_of_no_named_application_is_neither_counted_nor_drop
     assert api.changed == []
 
 
-def test_the_url_of_the_lab_measures_only_its_reference_application(
-    api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(
+    ("app", "on", "is_probed"),
+    [("cart", None, True), ("cart", NamedNode("worker-1"), False), ("web", NamedNode("worker-1"), True)],
+)
+def test_the_url_of_the_lab_measures_only_its_reference_application_and_no_fault_that_is_aimed_at_another(
+    api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch, app: str, on: NamedNode | None, is_probed: bool
 ) -> None:
     web = json.loads(Rest.for_cluster(settings.open_cluster()).request("GET", WEB))
     api.objects[WEB.replace("/web", "/cart")] = web
     monkeypatch.setattr("evenkeel.chaos.experiment.steps.preparation.application_url", lambda _: api.url)
-    experiment, fault = runner.find_experiment("pod-kill")
-    run = preparation.open_run(experiment, replace(settings, app="reference/cart", app_url=""), fault)
+    experiment, fault = runner.find_experiment("node-drain")
+    run = preparation.open_run(experiment, replace(settings, app=f"reference/{app}", app_url="", on=on), fault)
     probes = user_probes.from_options(run.context, run.settings)
-    assert {probe.application for probe in probes} == {"Deployment reference/web"}
+    assert {probe.application for probe in probes} == ({"Deployment reference/web"} if is_probed else set())

@@ -25,7 +25,7 @@ from evenkeel.lab.lab import Lab
 from tests.lab import condition
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments"), pytest.mark.usefixtures("broken_workload")]
 
 ROOT = Path(__file__).resolve().parents[2]
 RBAC = ROOT / "deploy" / "rbac"

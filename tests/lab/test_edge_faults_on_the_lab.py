@@ -22,7 +22,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import deploy, store, store_fixed
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies"), pytest.mark.usefixtures("broken_workload")]
 
 WEAK_EDGES = ("store/checkout=tax", "store/frontend=recommendations", "store/cart=sessions")
 CURL_TIMEOUT_S = 8

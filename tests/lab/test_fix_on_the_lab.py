@@ -22,7 +22,7 @@ from tests.lab import condition
 from tests.lab.example import kubectl
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies"), pytest.mark.usefixtures("broken_workload")]
 
 SCENARIOS = ("pod", "drain", "rollout")
 MANIFEST = """\

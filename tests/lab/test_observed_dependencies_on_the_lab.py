@@ -20,7 +20,7 @@ from evenkeel.lab.systems import store
 from tests.lab.example import kubectl
 from tests.lab.reference_systems import installed_system
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="dependencies"), pytest.mark.usefixtures("broken_workload")]
 
 CALLS = {
     "frontend": ("catalog", "recommendations"),

@@ -19,7 +19,7 @@ from evenkeel.lab.lab import Lab
 from tests.lab.test_disruptor_on_the_lab import kubectl
 from tests.lab.waiting import wait
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("broken_workload")]
 
 HERE = "--namespace=reference"
 

@@ -18,7 +18,7 @@ from evenkeel.lab.systems import deploy
 from evenkeel.lab.systems.catalogue import find
 from tests.lab.example import kubectl
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="stateful")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="stateful"), pytest.mark.usefixtures("broken_workload")]
 
 POLICY = """
 extends: lab

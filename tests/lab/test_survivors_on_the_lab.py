@@ -28,7 +28,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.report.runs import find_run_file, read_run
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="prove")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="prove"), pytest.mark.usefixtures("broken_workload")]
 
 NODE_PORT = 30089
 WORKERS = 3

@@ -80,6 +80,8 @@ def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
 def from_options(context: ExperimentContext, settings: Settings) -> list[Target]:
     """Return the targets for --app-url, or for the provider's own URL: on new and, with HTTP, on reused connections.
 
+    A fault that is aimed at other applications does not use the provider's URL.
+
     Raises:
         ProbeError: The URL, a header or the CA can't be used.
         RestError: The workload can't be read.
