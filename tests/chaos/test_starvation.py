@@ -66,10 +66,14 @@ def test_the_overhead_of_the_cluster_is_not_other_work(overhead: float, other_sh
     assert measured.starved == starved
 
 
-def test_the_idle_time_around_a_fault_does_not_hide_its_overload() -> None:
-    waited_s = {0: 0, 60: 6, 80: 25, 140: 31}
+@pytest.mark.parametrize(
+    "waited_s",
+    [{0: 0, 60: 6, 80: 25, 140: 31}, {0: 0, 60: 6, 70: 15, 80: 25, 140: 31}],
+    ids=["in the first interval", "rising in the second"],
+)
+def test_the_idle_time_around_a_fault_does_not_hide_its_overload(waited_s: dict[int, int]) -> None:
     readings = [replace(reading(at, cluster=1, other=0), waited_s=seconds) for at, seconds in waited_s.items()]
-    assert starvation.cpu_wait_at(readings, 61) == 0.95
+    assert starvation.cpu_wait_since(readings, 61) == 0.95
 
 
 def test_counter_reset_gives_no_measurement() -> None:

@@ -62,12 +62,15 @@ def contention(readings: Sequence[CpuUsage | None]) -> Contention | None:
     )
 
 
-def cpu_wait_at(readings: Sequence[CpuUsage | None], moment: float) -> float:
-    """Return the `cpu_wait_fraction` between the two readings around a monotonic time, or 0 if it was not measured."""
-    for before, after in pairwise(filter(None, readings)):
-        if before.sampled_at <= moment < after.sampled_at and (interval := _between(before, after)):
-            return interval.cpu_wait_fraction
-    return 0.0
+def cpu_wait_since(readings: Sequence[CpuUsage | None], moment: float) -> float:
+    """Return the highest `cpu_wait_fraction` from the last reading before a monotonic time to any later one.
+
+    A calm period after an overload therefore does not hide it. The result is 0 if nothing was measured.
+    """
+    earlier = [reading for reading in readings if reading and reading.sampled_at <= moment]
+    later = [reading for reading in readings if reading and reading.sampled_at > moment]
+    intervals = (_between(start, end) for start in earlier[-1:] for end in later)
+    return max((interval.cpu_wait_fraction for interval in intervals if interval), default=0.0)
 
 
 def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:

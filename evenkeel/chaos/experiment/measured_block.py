@@ -26,6 +26,8 @@ from evenkeel.chaos.experiment.steps import recovery, stop_conditions
 from evenkeel.chaos.faults.fault_checks import Stage
 from evenkeel.chaos.safety.monitor import Condition
 
+LONG_INJECTION_S = 10.0  # a shorter burst of work is no overload
+
 
 class MeasuredBlock(Block):
     """A block with probes of the API and the applications, and the traffic and writes that the settings ask for."""
@@ -61,6 +63,8 @@ class MeasuredBlock(Block):
         return [*stop_conditions.on_outage(self.run, self._probes.outage_over), *super()._conditions()]
 
     def _verify(self) -> None:
+        if self.run.clock.now() - self.run.times.injected >= LONG_INJECTION_S:  # a drain starts its pods in that time
+            self._measurement.read_cpu_usage(self.run)
         detection.audit(self.run, self._measurement, Stage.BEFORE_EFFECT)
         super()._verify()
         detection.audit(self.run, self._measurement, Stage.IN_EFFECT)

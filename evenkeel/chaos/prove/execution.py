@@ -186,7 +186,7 @@ class Executor:
         if any(each.times.injected == inf or each.cut_short for each in runs):
             return result, None, []
         times = structs.replace(runs[0].times, rollback_started=min(each.times.rollback_started for each in runs))
-        result.cpu_wait = starvation.cpu_wait_at([usage_before, cluster.cpu_usage()], times.injected)
+        result.cpu_wait = starvation.cpu_wait_since([usage_before, cluster.cpu_usage()], times.injected)
         return result, times, unused
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:

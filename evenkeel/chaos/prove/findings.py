@@ -148,11 +148,11 @@ class Findings:
         if result.interference and sightings:
             self._repeat_undisturbed(fault, result, excused(result.interference).reason)
             return
+        result = _without_explained(result, trial, sightings)
         is_news = result.verdict is FAIL or any(self._known(each.weakness) is None for each in sightings)
         if is_news and (overload := control_group.overload(trial, application)):
             self._discard(fault, result, f"the cluster was overloaded: {overload}")
             return
-        result = _without_explained(result, trial, sightings)
         self._results.append(replace(result, checks=[*result.checks, *(each.check for each in outcomes)]))
         self._add_cells(rows, outcomes)
         for subject in dict.fromkeys([*fault.subjects, *(each.subject for each in sightings)]):

@@ -39,7 +39,7 @@ def collect(run: ExperimentRun, measurement: Measurement) -> Conclusion:
     result = _describe(run)
     if run.times.injected < NEVER:
         _add_measurements(run, measurement, result)
-        result.cpu_wait = starvation.cpu_wait_at(measurement.cpu_usage, run.times.injected)
+        result.cpu_wait = starvation.cpu_wait_since(measurement.cpu_usage, run.times.injected)
         if contention := starvation.contention(measurement.cpu_usage):
             starvation.account_for(result, contention)
         dependencies.add_outcomes(run, measurement, result)
