@@ -177,6 +177,14 @@ def test_a_fault_that_overloaded_the_cluster_once_is_made_up_for() -> None:
     assert (run.findings.overloads, run.exit_code) == (1, 0)
 
 
+def test_an_overloaded_fault_that_only_shows_a_known_weakness_is_not_discarded() -> None:
+    run = Rehearsal(ALONE, ROLLOUT).run(shows(requests(WEB, BLIP)))
+    again = trial(run.faults[0], requests(WEB, BLIP), cpu_wait=1)
+    result = result_of(ALONE, again, verdict=Verdict.FAIL, healthy="2026-01-31T09:30:30Z")
+    run.findings.add(ALONE, again.fault, result, again)
+    assert (run.findings.overloads, run.findings.experiments[-1].verdict) == (0, Verdict.FAIL)
+
+
 def test_each_overload_halves_what_may_start_at_once() -> None:
     plan_run = PlanRun.__new__(PlanRun)
     plan_run._replanner = Mock(unavailable={})
