@@ -62,6 +62,13 @@ class FakeRun:
         return [Sample.of("probe", n, self.time, self.time, self.time, Outcome.OK) for n in range(1, 10)]
 
 
+def wait_healthy(run: FakeRun, monkeypatch: pytest.MonkeyPatch) -> str:
+    monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda context: False)
+    monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=run.clock.now, sleep=run.sleep))
+    probes = ProbeStatus(cast("ExperimentRun", run), Measurement(prober=run.prober))
+    return recovery.wait_healthy(probes.run, probes)
+
+
 @pytest.mark.parametrize(
     ("failed", "healthy"),
     [
@@ -74,10 +81,7 @@ def test_health_status_is_trusted_only_after_kubelets_could_report(
     failed: dict[str, float], healthy: float, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     run = FakeRun(late=(105.0, 108.0), failed=failed)
-    monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda context: False)
-    monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=run.clock.now, sleep=run.sleep))
-    probes = ProbeStatus(cast("ExperimentRun", run), Measurement(prober=run.prober))
-    recovery.wait_healthy(probes.run, probes)
+    wait_healthy(run, monkeypatch)
     assert run.times.healthy == pytest.approx(healthy, abs=2 * recovery.POLL_S)
 
 
@@ -94,3 +98,26 @@ def test_a_stop_condition_ends_the_wait_for_shutdowns_while_the_api_fails(monkey
     clients = recovery.Clients(cast("ExperimentRun", run))
     recovery.wait_healthy(clients.run, clients)
     assert (run.is_ending_early, run.problems) == (True, [])
+
+
+@pytest.mark.parametrize(
+    ("ready", "failed", "is_healthy"),
+    [
+        (149.0, {"api-write": 152.0}, True),
+        (159.5, {}, True),
+        (162.0, {}, False),
+        (149.0, {"api-write": 160.5}, False),
+    ],
+)
+def test_only_the_recovery_counts_against_the_timeout_and_not_the_wait_that_confirms_it(
+    ready: float, failed: dict[str, float], is_healthy: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    run = FakeRun(late=(0.0, ready), failed=failed)  # the timeout is at 160
+    problem = wait_healthy(run, monkeypatch)
+    assert (run.times.healthy <= 160, not problem) == (is_healthy, is_healthy)
+
+
+def test_a_probe_that_falls_silent_after_a_failure_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+    run = FakeRun(late=(0.0, 0.0), failed={"app": 101.0})
+    monkeypatch.setattr(run, "_succeeded", list)
+    assert wait_healthy(run, monkeypatch).endswith(": app")

@@ -214,7 +214,7 @@ class Executor:
     def _block(self, prepared: Prepared, *, is_inner: bool) -> Block:
         experiment, settings, fault = prepared
         if is_inner:  # the outermost block waits for all, once nothing is in place any more
-            experiment = structs.replace(experiment, healthy_within_s=0, settle_s=inf)
+            experiment = structs.replace(experiment, healthy_within_s=0)
         block_run = preparation.open_run(experiment, settings, fault)
         on_outage = stop_conditions.on_outage(block_run, partial(self._outage_over, block_run.times))
         return Block(block_run, [stop_conditions.on_watchdog(block_run), *on_outage])

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
@@ -32,14 +32,14 @@ class ProbeStatus(Clients):
     def have_recovered(self) -> bool:
         # Clients that fall silent during an outage have not seen it end.
         inside = clients.latest_recordings(self.run, self.measurement)
-        return self._targets_respond(inside, without=self.run.fault.disruption.stopped_probes)
+        return not self._unsteady(inside, without=self.run.fault.disruption.stopped_probes)
 
     def are_conclusive(self, recovered: float) -> bool:
         traffic = self.measurement.traffic
         return traffic is None or traffic.is_conclusive(self.run.times.injected, recovered)
 
-    def all_succeed(self) -> bool:
-        return self._targets_respond(clients.current_recordings(self.run, self.measurement))
+    def unsteady(self) -> Mapping[str, float]:
+        return self._unsteady(clients.current_recordings(self.run, self.measurement))
 
     def last_api_failure(self) -> float:
         return max(
@@ -88,14 +88,16 @@ class ProbeStatus(Clients):
             logger.debug("not measured: %s", error)
             return []
 
-    def _targets_respond(self, inside: Sequence[Recording], without: Collection[str] = ()) -> bool:
-        """Return whether all targets have recovered, except those of the kinds in `without`. True if none is probed."""
-        return all(
-            _steady(conclusive(recording.samples[target.name]))
-            for recording in (*self._recordings(), *inside)
-            for target in recording.targets
-            if target.kind not in without
-        )
+    def _unsteady(self, inside: Sequence[Recording], without: Collection[str] = ()) -> dict[str, float]:
+        """Return the last failure of each target that has not recovered, except those of the kinds in `without`."""
+        failures: dict[str, float] = {}
+        for recording in (*self._recordings(), *inside):
+            for target in recording.targets:
+                samples = conclusive(recording.samples[target.name])
+                if target.kind not in without and not _steady(samples):
+                    last = max(sample.start for sample in samples if not sample.ok)
+                    failures[target.name] = max(last, failures.get(target.name, last))
+        return failures
 
 
 def _steady(samples: Sequence[Sample]) -> bool:

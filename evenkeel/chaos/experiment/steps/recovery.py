@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import logging
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
 from evenkeel.base import progress
+from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients import access
@@ -59,9 +60,9 @@ class Clients:
         """Return whether a longer wait would change no verdict, if the rest had `recovered` at that monotonic time."""
         return True
 
-    def all_succeed(self) -> bool:
-        """Return whether all requests succeed."""
-        return True
+    def unsteady(self) -> Mapping[str, float]:
+        """Return the requests that don't succeed steadily yet, with the monotonic time of their last failure."""
+        return {}
 
     def last_api_failure(self) -> float:
         """Return the latest monotonic time at which the API may have failed, or negative infinity."""
@@ -166,16 +167,17 @@ def roll_back(run: ExperimentRun) -> None:
 def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
     """Wait until the cluster has stayed healthy and the pod status in the API is current again.
 
-    Return the problems that remain after a timeout, and otherwise an empty string.
+    Return the problems that remain after a timeout, and otherwise an empty string. Only the recovery must happen within
+    the timeout: the time in which it is confirmed comes on top.
     """
     experiment = run.experiment
     timeout_s = experiment.healthy_within_s
     if run.injection.is_rollback_incomplete:
         timeout_s = min(timeout_s, AFTER_INCOMPLETE_ROLLBACK_S)
-    if timeout_s:
-        progress.report(f"waiting for a healthy cluster, for up to {timeout_s:.0f} s")
+    if not timeout_s:
+        return "nobody waited for a healthy cluster, because healthy_within_s is 0"
+    progress.report(f"waiting for a healthy cluster, for up to {timeout_s:.0f} s")
     healthy_since = NEVER
-    problems: list[str] = ["not checked yet"]
     started = run.clock.now()
     for _ in attempts(NEVER, HEALTH_POLL_S):
         if run.is_ending_early:
@@ -188,19 +190,24 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
         if access.is_lost(run.context):
             return ""  # the verdict says so
         healthy_since = NEVER if problems else min(healthy_since, run.clock.now())
-        settled = run.clock.now() - healthy_since >= experiment.settle_s and clients.all_succeed()
+        settled = run.clock.now() - healthy_since >= experiment.settle_s and not clients.unsteady()
         if settled and run.clock.now() - clients.last_api_failure() >= experiment.reports_s:
             run.times.healthy = healthy_since
             run.checks += run.injection.victim_nodes.checks()
             _await_shutdowns(run)
             return ""
-        if not settled and run.clock.now() - healthy_since > (experiment.respond_within_s or NEVER):
-            timeout_s = run.clock.now() - started
+        deadline = min(started + timeout_s, healthy_since + (experiment.respond_within_s or NEVER))
+        if run.clock.now() > deadline and (problems := problems or _late_clients(run, clients, deadline)):
             break
-        if run.clock.now() - started > timeout_s:
-            break
-    problems = problems or ["probes still fail"]
-    return f"timed out after {timeout_s:.0f} s waiting for a healthy cluster: {'; '.join(problems)}"
+    return f"timed out after {deadline - started:.0f} s waiting for a healthy cluster: {'; '.join(problems)}"
+
+
+def _late_clients(run: ExperimentRun, clients: Clients, deadline: float) -> list[str]:
+    """Describe the requests that have failed after `deadline`, or have had the time to show a recovery and did not."""
+    is_overdue = run.clock.now() > deadline + EPISODE_GAP_S + HEALTH_POLL_S
+    if late := [name for name, failed in clients.unsteady().items() if failed > deadline or is_overdue]:
+        return [f"probes still fail: {join_truncated(late)}"]
+    return ["requests to the API still fail at times"] if clients.last_api_failure() > deadline else []
 
 
 def note_ended_effects(runs: Sequence[ExperimentRun]) -> None:
