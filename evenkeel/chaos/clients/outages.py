@@ -77,3 +77,11 @@ def longest_silence(calls: Iterable[Call], start: float, end: float) -> Interval
     """Return the longest time without a success, from `start` until `end` or the last success after it."""
     successes = sorted(call.end for call in calls if call.ok)
     return Interval(*max(pairwise([start, *successes, end]), key=lambda pair: pair[1] - pair[0]))
+
+
+def exceeds(limit_s: float, *, proven_s: float, failed: int) -> bool:
+    """Return whether an outage is over its limit, for any kind of client. A limit of 0 allows no failed call.
+
+    `proven_s` is the lower bound of the longest outage, total or partial. That of a single failed call may be 0.
+    """
+    return proven_s > limit_s if limit_s else failed > 0

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.baseline_line import OUTAGE_JITTER_S
 from evenkeel.base.result.matrix import Cell, Scenario
 from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
+from evenkeel.chaos.clients.outages import exceeds
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application
@@ -64,7 +65,8 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                 continue
             cells = [application.cell(Subject(name, scenario)) for name in affected]
             limits = [inf if cell.allowed_s is None else cell.allowed_s for cell in cells if cell]
-            if outage_s > max(limit_s := max(limits, default=inf), outages.RESOLUTION_S):
+            limit_s = max(limits, default=inf)
+            if exceeds(limit_s, proven_s=outage_s, failed=len(trial.failures(requests))):
                 evidence = f"{requests.name} fails for {outage_s:.1f} s if {scenario.traits.condition}"
                 yield Sighting(
                     weakness=_weakness(

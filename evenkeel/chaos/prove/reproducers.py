@@ -191,7 +191,9 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     if kind in (Kind.STATE_LOST, Kind.MISSING_TIMEOUT):
         return [], [recovers, f"assert {json.dumps(sighting.error)} not in client.errors"]
     if kind is Kind.LIMIT_EXCEEDED:
-        return [_recovery(subject.kind, service), recovers], [f"assert client.max_outage_s <= {sighting.limit_s:g}"]
+        # Even without a failure, `max_outage_s` is at least the time between two calls.
+        or_short = f" or client.max_outage_s <= {sighting.limit_s:g}" if sighting.limit_s else ""
+        return [_recovery(subject.kind, service), recovers], [f"assert client.failed == 0{or_short}"]
     if kind is Kind.READY_TOO_EARLY and (subject.scenario is Scenario.POD or service.replicas < 2):
         waits = [_recovery(subject.kind, service), f"time.sleep({durations.PROPAGATION_S:.0f})"]
         return [*waits, "assert client.succeeding()"], []

@@ -12,10 +12,12 @@ import pytest
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.prove import causes, experiments, reproducers
 from evenkeel.chaos.prove.model import Kind
 from evenkeel.chaos.prove.trial import Requests, Sighting
 from evenkeel.testing import Chaos
+from evenkeel.testing.clients import Figures
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import fault, journey, old_pod, requests, trial
 
@@ -105,3 +107,13 @@ def test_equally_named_services_of_two_namespaces_get_their_own_files() -> None:
     assert (
         len({reproducers.file_name(both, Weakness(WeaknessKind.RESTARTS, each, "", "")) for each in both.services}) == 2
     )
+
+
+@pytest.mark.parametrize(
+    ("limit_s", "failures", "passes"), [(0, 0, True), (0, 1, False), (0.2, 0, True), (2, 1, True), (2, 8, False)]
+)
+def test_the_test_of_a_limit_passes_once_the_limit_is_met(limit_s: float, failures: int, passes: bool) -> None:
+    calls = [Call("GET /", n / 2, 0.01, "refused" if 10 <= n < 10 + failures else "") for n in range(40)]
+    tree = ast.parse(source(WeaknessKind.LIMIT_EXCEEDED, Scenario.POD, requests=requests("web"), limit_s=limit_s))
+    [condition] = [ast.unparse(node.test) for node in ast.walk(tree) if isinstance(node, ast.Assert)]
+    assert eval(condition, {"client": Figures("web", lambda _: CallHistory.of(calls))}) is passes  # noqa: S307

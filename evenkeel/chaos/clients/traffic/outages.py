@@ -15,7 +15,14 @@ from itertools import groupby
 import msgspec
 
 from evenkeel.base.result.model import EPISODE_GAP_S, Experiment, Latency, Target, Verdict, Window
-from evenkeel.chaos.clients.outages import MIN_FAILED_FRACTION, Burst, PartialOutage, longest_silence, partial_outage
+from evenkeel.chaos.clients.outages import (
+    MIN_FAILED_FRACTION,
+    Burst,
+    PartialOutage,
+    exceeds,
+    longest_silence,
+    partial_outage,
+)
 from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD, Interval, merge_intervals
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
@@ -100,7 +107,7 @@ def measure(
         verdict, reason = Verdict.UNKNOWN, f"it failed already before the disruption ({errors})"
     elif runs and not baseline:
         verdict, reason = Verdict.UNKNOWN, f"it failed, but was never sent before the disruption: {MORE_REQUESTS_HINT}"
-    elif max(longest_s, partial.seconds) > limit_s or (runs and not limit_s):
+    elif exceeds(limit_s, proven_s=max(longest_s, partial.seconds), failed=sum(map(len, runs))):
         verdict, reason = Verdict.FAIL, describe_failures(affected)
     else:
         reason = _doubt(affected, len(during), silence_s, limit_s, cut_short=cut_short)

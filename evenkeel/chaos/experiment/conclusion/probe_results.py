@@ -9,7 +9,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from evenkeel.chaos.clients import access
-from evenkeel.chaos.clients.outages import PartialOutage, longest_partial_outage
+from evenkeel.chaos.clients.outages import PartialOutage, exceeds, longest_partial_outage
 from evenkeel.chaos.clients.prober import config
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, REFERENCE
 from evenkeel.chaos.clients.prober.outage import (
@@ -137,12 +137,10 @@ def evaluate_outage(
     `stops` says that its outage is intended, and `cut_short` that it was not seen to recover by itself.
     """
     limit_s, setting = limit
-    verdict = _verdict(measured, limit_s, stops=stops)
     partial = longest_partial_outage(measured.windows, target.interval_s)
     if partial.seconds <= measured.longest or share_is_limited:
         partial = PartialOutage()  # it adds nothing, or the policy limits the share of failures instead
-    if limit_s is not None and partial.seconds > limit_s:
-        verdict = FAIL
+    verdict = _verdict(measured, partial, limit_s, stops=stops)
     reason = _why_unknown(measured, limit_s) if verdict == UNKNOWN else ""
     if verdict == FAIL:
         reason = setting
@@ -212,13 +210,13 @@ def _cut_short(run: ExperimentRun, target: config.Target, samples: Sequence[Samp
     )
 
 
-def _verdict(measured: Outage, limit_s: float | None, *, stops: bool) -> Verdict:
+def _verdict(measured: Outage, partial: PartialOutage, limit_s: float | None, *, stops: bool) -> Verdict:
     """Return the verdict on an outage. Without a limit, or if the fault `stops` the target, no outage is too long."""
     if measured.requests == 0:
         return UNKNOWN
     if limit_s is None:
         return PASS if stops or measured.failed == 0 else UNKNOWN
-    if measured.at_least > limit_s:
+    if exceeds(limit_s, proven_s=max(measured.at_least, partial.seconds), failed=measured.failed):
         return FAIL  # certain, regardless of the samples that can't be evaluated
     if measured.at_most > limit_s and round(measured.error_bar, 3) > RESOLUTION_S:
         return UNKNOWN

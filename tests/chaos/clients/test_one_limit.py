@@ -1,0 +1,28 @@
+"""The same calls get the same verdict, whichever kind of client has made them."""
+
+from __future__ import annotations
+
+import pytest
+
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.outage import compute_outage
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.experiment.conclusion.probe_results import evaluate_outage
+from evenkeel.chaos.result import FAIL, PASS, Verdict, timestamp
+from evenkeel.model.impact.outage_limit import OutageLimit
+
+TARGET = Target(name="app", url="http://web/", interval_s=0.1)
+
+
+@pytest.mark.parametrize(
+    ("limit_s", "failures", "verdict"), [(0, 0, PASS), (0, 1, FAIL), (0, 2, FAIL), (1, 1, PASS), (1, 15, FAIL)]
+)
+def test_probes_and_other_calls_agree_on_a_limit(limit_s: float, failures: int, verdict: Verdict) -> None:
+    outcomes = [Outcome.REFUSED if 30 <= n < 30 + failures else Outcome.OK for n in range(100)]
+    calls = [Sample.of("app", n, n / 10, n / 10, n / 10 + 0.001, outcome) for n, outcome in enumerate(outcomes)]
+    outage = compute_outage(calls, TARGET.interval_s)
+    period = outages.Period(start=2, end=10, format_timestamp=timestamp)
+    as_probes = evaluate_outage(TARGET, outage, OutageLimit(limit_s), timestamp, stops=False, cut_short=False)
+    as_calls = outages.measure("app", calls, period, 10, limit_s=limit_s, timeout_s=1)
+    assert (as_probes.verdict, as_calls.verdict) == (verdict, verdict)
