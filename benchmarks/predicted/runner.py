@@ -19,7 +19,7 @@ from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import probe_results
+from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import baseline, probing
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
@@ -172,7 +172,7 @@ def finish_measurement(
         recording = measurement.active_prober.recording()
     except (OSError, SamplesError) as error:
         return msgspec.structs.replace(scenario_run, trouble=str(error))
-    problems = probe_results.recording_problems(measurement, recording)
+    problems = collection.recording_problems(measurement, recording)
     if run.times.proven == NEVER:
         problems = ["the fault is not proven to have happened", *run.problems]
     return msgspec.structs.replace(

@@ -10,10 +10,15 @@ from evenkeel.chaos.faults import catalogue, experiment_file
 from evenkeel.chaos.result import Result, outage_text
 
 
+def verdict_text(result: Result) -> str:
+    """Return a line with the verdict of one experiment, and one with its reason."""
+    target_suffix = f": {result.target}" if result.target != result.variant else ""
+    return printable(f"{result.verdict.upper():8} {result.fault} {result.name}{target_suffix}\n  {bare_reason(result)}")
+
+
 def result_text(result: Result) -> str:
     """Return the result of one experiment as about a dozen lines of text."""
-    target_suffix = f": {result.target}" if result.target != result.variant else ""
-    lines = [f"{result.verdict.upper():8} {result.fault} {result.name}{target_suffix}", f"  {bare_reason(result)}"]
+    lines = [verdict_text(result)]
     if sentences := describe_probes(result):
         lines.append(f"  {sentences}")
     lines += [f"  accepted outage: {service}" for service in result.blast_radius]

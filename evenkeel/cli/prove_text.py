@@ -22,6 +22,7 @@ from evenkeel.chaos.prove.peak_load import SATURATION_CHECK
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Target
 from evenkeel.report import matrix, services, weaknesses
 from evenkeel.report.plan import describe_action, describe_weakness, remedy, untested_lines
+from evenkeel.report.terminal.measurements import describe_prometheus
 from evenkeel.report.wording import count
 
 ROW_FORMAT = "{:<13} {:<16} {:<22} {}"
@@ -126,6 +127,7 @@ def summary(run: Run, prefix: str) -> str:
     tested = ", ".join(f"{number} {kind}" for kind, number in kinds.items())
     lines += ["", f"{faults} made {len(planned.tested)} of {total} tests{tested and ': '}{tested}."]
     lines += [services.summary(run.services, prefix)] if run.services else []
+    lines += filter(None, [describe_prometheus(run.experiments)])
     if run.plan and not run.plan.weaknesses and not any(each.subject.stage for each in planned.tested):
         lines.append("No dependency was tested, so a weakness in a call would not have been found.")
     notes = [shorten(without_namespace(note, prefix), NOTE_WIDTH, placeholder=" …") for note in planned.notes]

@@ -215,7 +215,8 @@ def sample_files(run: Run, directory: Path) -> list[str]:
     Only regular files in `directory` count, because run.json could name any path.
     """
     existing = {file.name for file in directory.iterdir() if file.is_file() and not file.is_symlink()}
-    return sorted(existing & {target.samples for experiment in run.experiments for target in experiment.targets})
+    samples = {target.samples for experiment in run.experiments for target in experiment.targets}
+    return sorted(existing & (samples | {experiment.history for experiment in run.experiments}))
 
 
 def find_previous_run(file: Path, run: Run) -> Run | None:

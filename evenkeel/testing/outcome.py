@@ -8,10 +8,9 @@ from dataclasses import dataclass, field
 import pytest
 
 from evenkeel.audit.expect import Expect
-from evenkeel.base.result.model import Experiment, Verdict
+from evenkeel.base.result.model import RECOVERY_CHECK, Experiment, Verdict
 from evenkeel.chaos.checks.evaluation import outage_subject
 from evenkeel.chaos.clients.traffic.outages import KIND
-from evenkeel.chaos.experiment.conclusion.corroborate import RECOVERY_CHECK
 from evenkeel.chaos.result import explain
 from evenkeel.testing.controls import expect_measured, expecting
 

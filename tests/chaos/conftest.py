@@ -7,11 +7,15 @@ from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
+import msgspec
 import pytest
 import yaml
 
+from evenkeel.chaos.checks.history import History
+from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.faults import experiment
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, fake_nodes
@@ -84,3 +88,16 @@ def settings(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> Iterator
     )
     yield run_settings
     runner.clean_up(run_settings)
+
+
+@pytest.fixture(autouse=True)
+def _saved_histories_give_the_live_result(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Make each experiment of these tests also a test of the file format."""
+    save = history_file.save
+
+    def save_and_compare(history: History, path: Path) -> None:
+        save(history, path)
+        live, saved = (judge(copy, copy.policy).result() for copy in (history, history_file.load(path)))
+        assert msgspec.json.decode(msgspec.json.encode(saved)) == msgspec.json.decode(msgspec.json.encode(live))
+
+    monkeypatch.setattr(history_file, "save", save_and_compare)

@@ -112,13 +112,13 @@ def test_a_tier_that_names_a_service_applies_to_locust(
         for kind in ALL_KINDS:  # the fake serves only the kinds that faults need
             prefix = f"/apis/{kind.group}" if kind.group else "/api"
             api.objects[f"{prefix}/{kind.version}/namespaces/reference/{kind.plural}"] = {"items": []}
-        monkeypatch.delattr("evenkeel.chaos.checks.outage_limit._classes_by_selector")
+        monkeypatch.delattr("evenkeel.chaos.experiment.measuring.service_names._by_selector")
     experiment, fault = runner.find_experiment("pod-kill")
     settings = with_policy("tiers: {gold: {match: [reference/storefront], max_outage: 2s}}")
     run = preparation.open_run(experiment, settings, fault)
     measurement = Measurement()
     preflight.check(run, measurement)
-    assert measurement.limits(run).of_traffic(run.context.applications[0], None).seconds == 2
+    assert measurement.limits(run).of_traffic(run.profile, run.context.applications[0]).seconds == 2
 
 
 def test_the_url_and_the_traffic_of_the_run_do_not_measure_another_application(

@@ -4,43 +4,40 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any, cast
+from typing import Any
 
 import msgspec
 import pytest
 
 from evenkeel.base.profile import ErrorRatio
 from evenkeel.chaos.checks.corroboration import errors, recovered
-from evenkeel.chaos.checks.corroboration.query_period import QueryPeriod
+from evenkeel.chaos.checks.corroboration.corroborate import agreement, recovery
+from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.conclusion.corroborate import agreement, recovery
+from evenkeel.chaos.history.metrics import ErrorCounts, QueryPeriod, ReadyPods
 from evenkeel.chaos.result import PrometheusObservation, Target
 from evenkeel.kube.clusters.cluster import ExternalUrls
-from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.kube.prometheus.series import Series
 
 pytestmark = pytest.mark.integration(waits=True)
 
 
 INJECTED, HEALTHY, NOW = 100.0, 112.0, 120.0
+WEB = Application("Deployment", "reference", "web")
 RULE = ErrorRatio(name="application", failed="bad", all="every", target="app")
 
 
 def query_period(up: Sequence[Series] = ()) -> QueryPeriod:
     """Return a query period with the injection at 100 s, a healthy cluster at 112 s and the query at 120 s."""
-    no_prometheus = cast("Prometheus", None)  # the functions under test send no queries
     return QueryPeriod(
-        prometheus=no_prometheus,
         injected=INJECTED,
         healthy=HEALTHY,
         now=NOW,
-        baseline_start=95.0,
+        start=95.0,
         probed_until=NOW,
         up_series=up,
         clock_error_s=0.0,
-        namespace="reference",
-        app="web",
     )
 
 
@@ -56,7 +53,7 @@ def evaluate_targets(*up: Series) -> PrometheusObservation:
 @pytest.mark.parametrize(("only_pods", "verdict"), [(True, "pass"), (False, "fail")])
 def test_a_lost_node_is_no_effect_of_a_fault_on_pods(only_pods: bool, verdict: str) -> None:
     kubelet = scraped(lambda at: int(at < 103), job="kubelet", node="worker-1")
-    assert recovered.targets(query_period([kubelet]), only_pods=only_pods).verdict == verdict
+    assert recovered.targets(query_period([kubelet]), only_pods_of=[WEB] * only_pods).verdict == verdict
 
 
 def test_target_recovery_is_timed_within_two_scrapes() -> None:
@@ -104,20 +101,21 @@ def test_targets_are_unknown_without_samples() -> None:
     assert evaluate_targets().verdict == "unknown"
 
 
+def readiness(*counters: Series) -> PrometheusObservation:
+    pods = ReadyPods(app=WEB, replicas=2, query="probes", series=counters, counts_probes=True)
+    return recovered.readiness(query_period(), pods)
+
+
 def evaluate_readiness(**counters: Callable[[float], float]) -> PrometheusObservation:
     """Evaluate readiness from each pod's counter of successful probes."""
-    return recovered.probes(query_period(), "probes", [scraped(value, pod=pod) for pod, value in counters.items()])
+    return readiness(*(scraped(value, pod=pod) for pod, value in counters.items()))
 
 
 def test_readiness_drops_with_a_pod_and_recovers_with_its_replacement() -> None:
-    observed = recovered.probes(
-        query_period(),
-        "probes",
-        [
-            scraped(lambda t: t, pod="a"),
-            scraped(lambda t: t, pod="b", until=101),
-            scraped(lambda t: t - 107, pod="c", since=108),
-        ],
+    observed = readiness(
+        scraped(lambda t: t, pod="a"),
+        scraped(lambda t: t, pod="b", until=101),
+        scraped(lambda t: t - 107, pod="c", since=108),
     )
     assert observed.verdict == "pass"
     assert observed.first_failure_s is not None
@@ -131,11 +129,12 @@ def test_a_pod_that_does_not_come_back_is_no_recovery() -> None:
 
 
 def test_no_readiness_exported_is_not_applicable() -> None:
-    assert recovered.probes(query_period(), "probes", []).verdict == "not-applicable"
+    assert readiness().verdict == "not-applicable"
 
 
 def evaluate_errors(failed: Callable[[float], float], recent_total: float = 200) -> PrometheusObservation:
-    return errors.evaluate(query_period([]), RULE, 1.0, 5.0, [scraped(failed)], total=800, recent_total=recent_total)
+    counts = ErrorCounts(interval_s=1, failed=[scraped(failed)], total=800, window_s=5, recent_total=recent_total)
+    return errors.evaluate(query_period(), RULE, counts)
 
 
 def test_errors_that_end_with_the_fault_pass() -> None:
@@ -235,3 +234,29 @@ def test_an_unreachable_prometheus_prevents_a_pass_if_the_user_named_it(
     assert "no response from Prometheus at http://127.0.0.1:1" in result.corroboration.reason
     [check] = [check for check in result.checks if check.name == "prometheus-recovery"]
     assert (check.verdict, result.verdict) == ("unknown", verdict)
+
+
+def test_the_pod_of_an_earlier_fault_need_not_come_back() -> None:
+    assert (
+        evaluate_targets(scraped(lambda _: 1, pod="new"), scraped(lambda _: 1, pod="old", until=97)).verdict == "pass"
+    )
+    assert evaluate_readiness(a=lambda t: t, b=lambda t: t, old=lambda t: min(t, 99)).verdict == "pass"
+
+
+def test_a_sidecar_does_not_stand_in_for_a_missing_pod() -> None:
+    ends = {"a": NOW, "b": 101}
+    counters = [
+        scraped(lambda t: t, pod=pod, container=name, until=ends[pod]) for pod in ends for name in ("app", "proxy")
+    ]
+    assert readiness(*counters).verdict == "fail"
+
+
+@pytest.mark.parametrize(("pod", "verdict"), [("web-5d9c-x2k4p", "fail"), ("web-admin-7f6b-q8z2m", "pass")])
+def test_a_fault_on_pods_is_not_blamed_for_a_neighbour_that_goes_down(pod: str, verdict: str) -> None:
+    down = scraped(lambda at: int(at < 103), job="pods", namespace="reference", pod=pod)
+    assert recovered.targets(query_period([down]), only_pods_of=[WEB]).verdict == verdict
+
+
+def test_scrape_targets_alone_do_not_verify_that_pods_have_recovered() -> None:
+    check = recovery([evaluate_targets(scraped(lambda _: 1, job="kubelet")), readiness()], only_pods=True)
+    assert (check.verdict, check.affects_verdict) == ("not-applicable", False)

@@ -16,9 +16,9 @@ import msgspec
 import pytest
 
 from evenkeel.base.profile.fields import MonitoringServer, Secret
-from evenkeel.chaos.checks.corroboration import grafana
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.conclusion import grafana
 from evenkeel.chaos.result import Result
 from tests.adversarial.secrets.authority import Authority
 

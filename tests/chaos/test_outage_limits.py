@@ -10,17 +10,16 @@ import yaml
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario
-from evenkeel.chaos.checks.outage_limit import ClientLimits, classes_in_model
+from evenkeel.chaos.checks.outage_limit import ClientLimits
 from evenkeel.chaos.clients.prober.config import REFERENCE, Target
-from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context.application import Application
-from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.conclusion.disruptions import observed_limit
+from evenkeel.chaos.experiment.measuring import service_names
 from evenkeel.chaos.faults.catalogue import all_faults
 from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.impact.matrix import estimate_matrix
-from evenkeel.model.impact.outage_limit import ServiceClass, allowed_outage
+from evenkeel.model.impact.outage_limit import ServiceClass, ServiceNames, allowed_outage
 from evenkeel.model.simulation.builders.model import build_model
 
 CHECKOUT = Application("Deployment", "shop", "checkout-v2")
@@ -66,21 +65,18 @@ def policy(text: str) -> Profile:
 
 def limits(shop: Snapshot, profile: Profile, fault: str, **asserted: Any) -> ClientLimits:
     backends = build_model(shop, profile).cluster.backends
-    classes = {str(app): classes_in_model(profile, backends, app) for app in SERVICES}
-    stopped = all_faults()[fault].disruption.stopped_probes
-    return ClientLimits(profile, Settings(locustfile="theirs.py", **asserted), fault, stopped, classes)
+    names = {str(app): service_names.in_model(backends, app) for app in SERVICES}
+    return ClientLimits(fault, frozenset(all_faults()[fault].disruption.stopped_probes), names, **asserted)
 
 
 def probe(application: object = "", service: str = "", kind: str = "app") -> Target:
     return Target(name=kind, url="", kind=kind, application=str(application), service=service)
 
 
-def of_clients(limits: ClientLimits, app: Application) -> list[float | None]:
+def of_clients(profile: Profile, limits: ClientLimits, app: Application) -> list[float | None]:
     """Return the seconds for a probe of the Service, for one of --app-url, and for Locust."""
-    traffic = locustfile.configured(limits.settings, limits.profile)
-    assert traffic is not None
-    of_probes = [limits.of_probe(probe(app, service)).seconds for service in (SERVICES[app], "")]
-    return [*of_probes, limits.of_traffic(app, traffic.max_outage_s).seconds]
+    of_probes = [limits.of_probe(profile, probe(app, service)).seconds for service in (SERVICES[app], "")]
+    return [*of_probes, limits.of_traffic(profile, app).seconds]
 
 
 @pytest.mark.parametrize(
@@ -109,26 +105,26 @@ def test_all_who_judge_an_outage_agree(
     [row] = [row for row in estimate_matrix(shop, profile).rows if row.name == SERVICES[app]]
     [cell] = [cell for cell in row.cells if cell.scenario is scenario]
     assert cell.allowed_s == observed_limit(profile, row, [scenario]).seconds == seconds
-    assert of_clients(limits(shop, profile, cell.fault), app) == [seconds] * 3
+    assert of_clients(profile, limits(shop, profile, cell.fault), app) == [seconds] * 3
     asserted = limits(shop, profile, cell.fault, must_survive=True)
-    assert of_clients(asserted, app) == [5 if seconds is None else seconds] * 3
+    assert of_clients(profile, asserted, app) == [5 if seconds is None else seconds] * 3
 
 
 @pytest.mark.parametrize(("tier", "seconds"), [("best-effort", 5), ("critical", 0)])
 def test_an_assertion_of_survival_has_a_limit_in_every_fault(shop: Snapshot, tier: str, seconds: float) -> None:
     profile = policy(f"tiers: {{{tier}: {{match: [shop/checkout]}}}}")
     for fault in all_faults():
-        assert of_clients(limits(shop, profile, fault, must_survive=True), CHECKOUT) == [seconds] * 3, fault
+        assert of_clients(profile, limits(shop, profile, fault, must_survive=True), CHECKOUT) == [seconds] * 3, fault
 
 
 @pytest.mark.parametrize("seconds", [0, 60])
 def test_the_argument_of_a_test_overrides_the_policy_only_for_its_application(shop: Snapshot, seconds: float) -> None:
     profile = policy("tiers: {standard: {max_outage: 9s}}, traffic: {max_outage_s: 3}")
-    assert of_clients(limits(shop, profile, "F-01"), CHECKOUT) == [9, 9, 3]
+    assert of_clients(profile, limits(shop, profile, "F-01"), CHECKOUT) == [9, 9, 3]
     asserted = limits(shop, profile, "F-01", must_survive=True, max_outage_s=seconds)
-    assert of_clients(asserted, CHECKOUT) == [seconds] * 3
+    assert of_clients(profile, asserted, CHECKOUT) == [seconds] * 3
     others = probe("Deployment other/web"), probe(kind="api-write"), probe(kind=REFERENCE)
-    assert [asserted.of_probe(each).seconds for each in others] == [9, 5, None]
+    assert [asserted.of_probe(profile, each).seconds for each in others] == [9, 5, None]
 
 
 @pytest.mark.parametrize(("fault", "seconds"), [("F-04", 0), ("F-02", 0), ("F-46", 0), ("F-21", 5)])
@@ -137,7 +133,8 @@ def test_a_tier_applies_to_the_faults_that_count_for_its_cells(fault: str, secon
 
 
 def test_recognizing_a_product_does_not_lift_the_limit_of_a_fault(shop: Snapshot) -> None:
-    assert of_clients(limits(shop, policy("budgets: {F-01: {app: 1}}"), "F-01"), CART) == [1, 1, 1]
+    profile = policy("budgets: {F-01: {app: 1}}")
+    assert of_clients(profile, limits(shop, profile, "F-01"), CART) == [1, 1, 1]
 
 
 def test_an_excused_estimate_does_not_excuse_an_observed_outage() -> None:
@@ -151,24 +148,25 @@ def test_an_observed_drain_has_a_limit_in_a_tier_that_must_only_survive_upgrades
 
 
 def test_a_request_has_the_limit_of_its_service_and_else_the_strictest() -> None:
-    tiers = {"shop/ro": "best-effort", "shop/rw": "critical", "shop/any": "standard"}
-    classes = {str(CART): {name: ServiceClass(tier) for name, tier in tiers.items()}}
-    of_roles = ClientLimits(policy(""), Settings(), "F-01", set(), classes)
-    assert [of_roles.of_probe(probe(CART, name)).seconds for name in (*tiers, "")] == [None, 0, 5, 0]
+    profile = policy("tiers: {best-effort: {match: [shop/ro]}, critical: {match: [shop/rw]}}")
+    names = {name: ServiceNames([name], ["shop/db"]) for name in ("shop/ro", "shop/rw", "shop/any")}
+    of_roles = ClientLimits("F-01", frozenset(), {str(CART): names})
+    assert [of_roles.of_probe(profile, probe(CART, name)).seconds for name in (*names, "")] == [None, 0, 5, 0]
     by_service = Application(CART.kind, CART.namespace, CART.name, "any")
-    assert [of_roles.of_traffic(app, None).seconds for app in (by_service, CART)] == [5, 0]
+    assert [of_roles.of_traffic(profile, app).seconds for app in (by_service, CART)] == [5, 0]
 
 
 def test_a_workload_without_a_service_has_the_tier_of_its_name() -> None:
-    bare = ClientLimits(policy("tiers: {critical: {match: [shop/cart]}}"), Settings(), "F-01", set(), {str(CART): {}})
-    assert bare.of_probe(probe(CART)) == (0, "max_outage of the tier critical")
+    profile = policy("tiers: {critical: {match: [shop/cart]}}")
+    bare = ClientLimits("F-01", frozenset(), {str(CART): {}})
+    assert bare.of_probe(profile, probe(CART)) == (0, "max_outage of the tier critical")
 
 
 def test_only_the_outages_that_a_fault_intends_have_no_limit() -> None:
     profile = policy("budgets: {F-01: {api-read: 2}}")
-    stopping = ClientLimits(profile, Settings(), "F-01", {"app", "api-write"}, {str(CART): {}})
+    stopping = ClientLimits("F-01", frozenset({"app", "api-write"}), {str(CART): {}})
     probes = probe(CART), probe(kind="api-write"), probe(kind="api-read")
-    assert [stopping.of_probe(each).seconds for each in probes] == [None, None, 2]
+    assert [stopping.of_probe(profile, each).seconds for each in probes] == [None, None, 2]
 
 
 @pytest.mark.parametrize(("scenario", "seconds"), [(Scenario.ZONE, 20), (Scenario.SPOT, 20), (Scenario.BALANCER, 3)])

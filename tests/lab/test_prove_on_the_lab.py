@@ -7,12 +7,14 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
+from evenkeel.base.result.model import RECOVERY_CHECK, Verdict
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.cli import prove
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
+from evenkeel.report import runs
 from tests.lab import condition, team
 from tests.lab.waiting import wait
 
@@ -47,3 +49,16 @@ def test_probes_for_a_misspelled_service_are_invalid_input(editor: Settings, tmp
     result = CliRunner().invoke(prove.app, ["--dry-run", *team.options(editor), f"--policy={policy}"])
     assert result.exit_code == 4, result.output
     assert result.output.count("reference/wbe") == 1
+
+
+def test_prometheus_verifies_the_recovery_from_a_pod_kill_and_a_rollout(
+    lab: Lab, editor: Settings, tmp_path: Path
+) -> None:
+    options = ["--allow-disruption", f"--prometheus-url={lab.external_urls().prometheus}", f"--run-dir={tmp_path}"]
+    result = CliRunner().invoke(prove.app, ["reference/web", "--scenario=pod,rollout", *options, *team.options(editor)])
+    faults = runs.read_run(tmp_path / runs.RUN_FILE).experiments
+    assert {fault.name for fault in faults} == {"pod-kill", "rolling-update"}, result.output
+    for fault in faults:
+        [check] = [check for check in fault.checks if check.name == RECOVERY_CHECK]
+        assert check.verdict is Verdict.PASS, check.message
+    assert "prober_probe_total" in (tmp_path / "report.html").read_text()

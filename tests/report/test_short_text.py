@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario
-from evenkeel.base.result.model import Run, Verdict
+from evenkeel.base.result.model import RECOVERY_CHECK, Check, Run, Verdict
 from evenkeel.base.result.probe_summary import REACHABLE_ONLY
 from evenkeel.report.terminal import short_text, text
 
@@ -38,6 +38,9 @@ def test_what_was_probed_is_said_once(run: Run) -> None:
 def test_prometheus_does_not_confirm_a_fault_that_it_contradicts(run: Run) -> None:
     [fault] = [each for each in run.experiments if each.corroboration.observations]
     run.experiments = [fault]
+    fault.checks = [Check(name=RECOVERY_CHECK, verdict=Verdict.NOT_APPLICABLE)]
+    assert "from 0 of 1 fault. It lacks the series for 1" in words(short_text.render([run]))
+    fault.checks = [Check(name=RECOVERY_CHECK, verdict=Verdict.PASS)]
     assert "from 1 of 1 fault." in words(short_text.render([run]))
     observations = fault.corroboration.observations
     observations.append(replace(observations[0], verdict=Verdict.FAIL))

@@ -44,6 +44,9 @@ ENVIRONMENT_LAYER = "environment"
 NO_OWNER = "(none)"
 """How what has no owner is shown, and selected with `--owner`. It is not a valid label value."""
 
+RECOVERY_CHECK = "prometheus-recovery"
+"""The name of the check by which Prometheus verifies the recovery from a fault."""
+
 BUCKET_S = 0.25
 EPISODE_GAP_S = 5.0  # failures further apart are separate episodes
 
@@ -347,7 +350,7 @@ class Target(Struct, kw_only=True, frozen=True):
         field(default_factory=list, name="holes")
     )
     latency: Latency = Latency()
-    samples: Annotated[str | None, Meta(description="file with one record per probe, relative to run.json")] = None
+    samples: Annotated[str | None, Meta(description="for `--during`, the file with one record per probe")] = None
     timeline: list[Bucket] = []
 
     @property
@@ -476,6 +479,7 @@ class Experiment(Struct, kw_only=True):
     leaders: list[Leadership] = []
     dependencies: Annotated[list[DependencyOutcome], Meta(description="one for each edge that the fault hit")] = []
     corroboration: Corroboration = Corroboration()
+    history: Annotated[str | None, Meta(description="the file beside run.json for `evenkeel report judge`")] = None
     test: Annotated[
         str,
         Meta(description="the test whose assertions judged this block, which fills no cell; empty: the policy did"),

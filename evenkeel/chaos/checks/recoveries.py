@@ -6,10 +6,68 @@ time. The message then gives the length of the gap and the last error.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients.prober.outage import RESOLUTION_S
 from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, PollHistory
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Verdict
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Phase, Verdict
+
+PHASE_ORDER = ("detected", "acted", "recovered")
+
+
+def phases(steps: Iterable[Step], injected: float, clock: Clock) -> list[Phase]:
+    """Return the steps that were seen, in order of time. Those from the same poll are in causal order."""
+    seen = [
+        Phase(
+            kind=step.kind,
+            at=clock.format_timestamp(step.at),
+            since_injection_s=round(step.at - injected, 3),
+            event=step.event,
+            subject=step.subject,
+            node=step.node,
+            what=step.description,
+        )
+        for step in dict.fromkeys(steps)
+        if step.at is not None
+    ]
+    return sorted(seen, key=lambda phase: (phase.since_injection_s, PHASE_ORDER.index(phase.kind)))
+
+
+def checks(history: History, policy: Profile) -> list[Check]:
+    """Return a check for each step that the recovery requires, such as a takeover."""
+    timed = [_check(history, policy, step) for step in history.cluster.steps if step.poller]
+    return allow_for_early_end(timed) if history.cut_short else timed
+
+
+def _check(history: History, policy: Profile, step: Step) -> Check:
+    fault, cluster, times = history.experiment.fault, history.cluster, history.times
+    check = evaluate(
+        step, policy.budget(fault, step.name), cluster.polls_of(step.poller), times.injected, cluster.until
+    )
+    if check.verdict == FAIL and step.timed and (setting := policy.budget_by_default(fault, step.name)):
+        return replace(check, message=f"{check.message} ({setting})")
+    if check.verdict == PASS and history.has_rollback and follows_rollback(step, times.rollback_started):
+        return as_unknown(check, "only after the rollback, so it is not known whether the cluster does it alone")
+    return check
+
+
+def allow_for_early_end(observed: Iterable[Check]) -> list[Check]:
+    """Return the checks of an observation that was cut short. A missing step may have come later; a late one fails."""
+    early = "the experiment ended too early to wait for it"
+    return [
+        as_unknown(check, early) if check.verdict == FAIL and check.seconds is None else check for check in observed
+    ]
+
+
+def as_unknown(check: Check, reason: str) -> Check:
+    """Return the check without a verdict, for this reason."""
+    return replace(check, verdict=UNKNOWN, message=f"{check.message}; {reason}")
 
 
 def evaluate(step: Step, limit_s: float, history: PollHistory, injected: float, until: float) -> Check:

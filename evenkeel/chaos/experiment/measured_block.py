@@ -6,10 +6,10 @@ from collections.abc import Sequence
 
 from evenkeel.base import progress
 from evenkeel.base.crash import reporting_crashes
-from evenkeel.chaos.checks.corroboration import grafana
+from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import collection
+from evenkeel.chaos.experiment.conclusion import collection, grafana, history_file
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import (
     baseline,
@@ -19,11 +19,14 @@ from evenkeel.chaos.experiment.measuring import (
     own_traffic,
     preflight,
     probing,
+    services,
 )
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
 from evenkeel.chaos.experiment.steps import recovery, stop_conditions
 from evenkeel.chaos.faults.fault_checks import Stage
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.result import UNKNOWN, Check
 from evenkeel.chaos.safety.monitor import Condition
 
 LONG_INJECTION_S = 10.0  # a shorter burst of work is no overload
@@ -52,7 +55,7 @@ class MeasuredBlock(Block):
         measurement.read_cpu_usage(run)  # other work shows best before the fault keeps the cluster busy
         probing.start(run, measurement)  # returns when there is a baseline
         limits = measurement.limits(run)
-        own_traffic.start(run, measurement, lambda own_s: limits.of_traffic(run.context.applications[0], own_s))
+        own_traffic.start(run, measurement, lambda: limits.of_traffic(run.profile, run.context.applications[0]))
         super()._prepare()
         detection.read_baselines(run, measurement)
         measurement.read_cpu_usage(run)
@@ -92,10 +95,29 @@ class MeasuredBlock(Block):
             super()._clean_up()
 
     def _evaluate(self) -> None:
-        run = self.run
         progress.report("evaluating")
         with reporting_crashes():
-            self._conclusion = collection.collect(run, self._measurement)
-            config = run.profile.grafana.with_url(run.settings.grafana_url)
-            if config.url and (note := grafana.annotate(config, self._conclusion.result(), run.context.cluster)):
+            self._conclusion = self._judge() if self.run.times.injected < NEVER else self._without_fault()
+            if note := grafana.annotate_run(self.run, self._conclusion.result()):
                 self._conclusion = self._conclusion.with_note(note)
+
+    def _without_fault(self) -> Conclusion:
+        conclusion = collection.of_block(self.run, needs_probes=True)
+        conclusion.measured.services = [service for _, service in services.results(self.run, self._measurement)]
+        return conclusion
+
+    def _judge(self) -> Conclusion:
+        """Judge the history, and save it in place of the prober's samples."""
+        run = self.run
+        history = collection.collect(run, self._measurement)
+        conclusion = judge(history, history.policy)
+        path = run.samples_path.with_suffix(history_file.SUFFIX)
+        try:
+            history_file.save(history, path)
+        except history_file.HistoryError as error:
+            return conclusion.with_note(
+                Check(name="history", verdict=UNKNOWN, message=str(error), affects_verdict=False)
+            )
+        run.samples_path.unlink(missing_ok=True)
+        conclusion.measured.history = path.name if run.settings.run_directory else None
+        return conclusion

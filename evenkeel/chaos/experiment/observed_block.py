@@ -40,7 +40,7 @@ from evenkeel.chaos.experiment.conclusion.disruptions import (
     results,
 )
 from evenkeel.chaos.experiment.measuring.baseline import Baseline
-from evenkeel.chaos.history.cluster_history import History, NodeState
+from evenkeel.chaos.history.cluster_history import ClusterHistory, NodeState
 from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.history.follower import Follower, ReadGap
 from evenkeel.chaos.result import UNKNOWN, Check, Result
@@ -76,7 +76,7 @@ class ObservedBlock:
     def __init__(self, plan: ObservationPlan) -> None:
         self.plan = plan
         self.disruptions: Sequence[Disruption] = ()
-        self._follower = Follower(Rest.for_cluster(plan.cluster), History(plan.selectors), nodes=plan.sees_nodes)
+        self._follower = Follower(Rest.for_cluster(plan.cluster), ClusterHistory(plan.selectors), nodes=plan.sees_nodes)
         self._prober: Prober | None = None
         self._pods: ProbePods | None = None
         self._clients = ExitStack()

@@ -41,9 +41,24 @@ class Ending:
 
 @dataclass(frozen=True)
 class AfterRollback:
-    """A check of the cluster and the probe results after the rollback. A `ClusterError` makes it unknown."""
+    """A check of the cluster after the rollback. A `ClusterError` makes it unknown."""
 
-    evaluate: Callable[[ExperimentContext, Victim, InjectionRecord], list[Check]]
+    evaluate: Callable[[ExperimentContext, Victim], list[Check]]
+
+
+@dataclass(frozen=True)
+class Eventually:
+    """Like `AfterRollback`, but it waits for the cluster. It gets the seconds that the policy has for `objective`."""
+
+    evaluate: Callable[[ExperimentContext, Victim, float], list[Check]]
+    objective: str
+
+
+@dataclass(frozen=True)
+class OfProbes:
+    """A check of the recorded probes. It reads nothing else, so it is repeated when a run is judged again."""
+
+    evaluate: Callable[[InjectionRecord], list[Check]]
 
 
 @dataclass(frozen=True)
@@ -76,7 +91,7 @@ class AuditDetects:
     stage: Stage
 
 
-FaultCheck = During | Ending | AfterRollback | SingleLeader | NoOtherRestarts | AuditDetects
+FaultCheck = During | Ending | AfterRollback | Eventually | OfProbes | SingleLeader | NoOtherRestarts | AuditDetects
 CheckT = TypeVar("CheckT", bound=FaultCheck)
 
 
@@ -88,14 +103,3 @@ def by_type(checks: Sequence[FaultCheck], check_type: type[CheckT]) -> list[Chec
 def audited_controls(checks: Sequence[FaultCheck], stage: Stage) -> list[str]:
     """Return the ids of the controls that must detect the fault at `stage`."""
     return [check.control for check in by_type(checks, AuditDetects) if check.stage is stage]
-
-
-def check_after_rollback(
-    checks: Sequence[FaultCheck], context: ExperimentContext, victim: Victim, record: InjectionRecord
-) -> list[Check]:
-    """Run the `AfterRollback` checks and return their results.
-
-    Raises:
-        ClusterError: The cluster could not be read.
-    """
-    return [result for check in by_type(checks, AfterRollback) for result in check.evaluate(context, victim, record)]

@@ -11,6 +11,7 @@ from evenkeel.base.profile import Profile
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.prober.outage import RESOLUTION_S, SUCCESS_THRESHOLD
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample, conclusive
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, NEVER
 from evenkeel.chaos.result import Check, checked
 
@@ -28,6 +29,22 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
     proven: float = NEVER
     rollback_started: float = NEVER  # also set for a fault that needs no rollback
     rollback_finished: float = NEVER
+
+    @classmethod
+    def of(
+        cls, fault: str, profile: Profile, samples: Mapping[str, Sequence[Sample]], times: FaultTimes
+    ) -> InjectionRecord:
+        """Return the record of a fault with these times."""
+        return cls(
+            fault=fault,
+            profile=profile,
+            samples=samples,
+            injected=times.injected,
+            injection_finished=times.injection_finished,
+            proven=times.proven,
+            rollback_started=times.rollback_started,
+            rollback_finished=times.rollback_finished,
+        )
 
     def during(self, target: str) -> list[Sample]:
         """Return the evaluable samples of `target` sent after the fault was proven and finished before the rollback."""

@@ -88,7 +88,7 @@ class _PodState(NamedTuple):
     expected: bool  # false for a pod that has been unready since before the observation
 
 
-class History:
+class ClusterHistory:
     """The node episodes and pod losses of an observation. It is not thread-safe."""
 
     def __init__(self, selectors: Mapping[str, LabelSelector | None]) -> None:

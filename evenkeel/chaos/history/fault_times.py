@@ -24,11 +24,10 @@ class FaultTimes(msgspec.Struct, kw_only=True):
     effects_ended: float = NEVER  # the fault's own applications had stayed healthy, which an enclosing fault may delay
 
 
-class Clock:
+class Clock(msgspec.Struct, frozen=True):
     """The monotonic clock that all measurements use, with a fixed offset to the wall clock for display."""
 
-    def __init__(self) -> None:
-        self._offset = time.time() - time.monotonic()
+    offset_s: float = msgspec.field(default_factory=lambda: time.time() - time.monotonic())
 
     def now(self) -> float:
         """Return the monotonic time in seconds."""
@@ -36,7 +35,7 @@ class Clock:
 
     def to_unix_time(self, monotonic_s: float) -> float:
         """Convert a monotonic time to Unix time."""
-        return monotonic_s + self._offset
+        return monotonic_s + self.offset_s
 
     def format_timestamp(self, monotonic_s: float) -> str:
         """Format a monotonic time as a timestamp for run.json."""

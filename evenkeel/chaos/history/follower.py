@@ -1,4 +1,4 @@
-"""Keeps a `History` up to date with one watch for the nodes, and one for the pods of each namespace."""
+"""Keeps a `ClusterHistory` up to date with one watch for the nodes, and one for the pods of each namespace."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from typing import Generic, NamedTuple, TypeVar
 
 import msgspec
 
-from evenkeel.chaos.history.cluster_history import MAX_RECORDS, SETTLE_S, History, Seen
+from evenkeel.chaos.history.cluster_history import MAX_RECORDS, SETTLE_S, ClusterHistory, Seen
 from evenkeel.kube.objects.base import Object, ObjectList
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
@@ -78,7 +78,7 @@ class Follower:
     The client renews expired credentials by itself. Hold `lock` to read `history` before `stop`.
     """
 
-    def __init__(self, rest: Rest, history: History, *, nodes: bool) -> None:
+    def __init__(self, rest: Rest, history: ClusterHistory, *, nodes: bool) -> None:
         self.history = history
         self.lock = threading.Lock()
         self._rest = rest

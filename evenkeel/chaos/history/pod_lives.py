@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from math import inf
 
-from evenkeel.chaos.history.cluster_history import History, Seen
+from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
 from evenkeel.kube.objects.event import Event
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.rest import Rest, RestError, resource_path
@@ -35,7 +35,7 @@ class PodLife:
         return len(self.ready) > len(self.unready) and self.deleted == inf
 
 
-class PodLives(History):
+class PodLives(ClusterHistory):
     """A history that also has the life of each pod. A `Follower` keeps it up to date."""
 
     def __init__(self, selectors: Mapping[str, LabelSelector | None]) -> None:

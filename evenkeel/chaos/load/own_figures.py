@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from evenkeel.base.result.loads import LoadMetric
+from evenkeel.chaos.checks import locust_requests
 from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import own_traffic
@@ -25,19 +26,22 @@ def measured(run: ExperimentRun, control: str) -> Iterator[list[LoadMetric]]:
     """
     figures: list[LoadMetric] = []
     measurement = Measurement()
+    own_s = run.profile.traffic.max_outage_s
     try:
         own_traffic.start(
-            run, measurement, lambda own_s: allowed_outage(run.profile, control, ServiceClass(), override_s=own_s)
+            run, measurement, lambda: allowed_outage(run.profile, control, ServiceClass(), override_s=own_s)
         )
         start = time.monotonic()
         yield figures
         period = outages.Period(start=start, end=time.monotonic(), format_timestamp=run.clock.format_timestamp)
         own_traffic.finish(measurement, period.start, period.end)
         if measurement.traffic is not None:
-            targets, check = measurement.traffic.evaluate(period)
+            locust, limit_s = measurement.traffic.finish(), measurement.traffic.limit_s
+            targets, check = locust_requests.evaluate(locust, period, limit_s, run.profile.traffic.observe_only)
             figures += [figure for target in targets for figure in _request_figures(target, control)]
             figures.append(_locust_figure(check, control))
-        figures += [_objective_figure(outcome, control) for outcome in measurement.objective_outcomes]
+        for objective in run.profile.objectives:
+            figures.append(_objective_figure(objectives.evaluate(objective, measurement.objective_readings), control))
     finally:
         measurement.stop()
 

@@ -9,6 +9,7 @@ from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from math import inf
+from typing import NamedTuple
 
 from msgspec import structs
 
@@ -19,12 +20,16 @@ from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.base.result.verdict import merge
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
+from evenkeel.chaos.checks.corroboration.corroborate import corroborate
+from evenkeel.chaos.checks.verdict import with_checks
 from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S, until_timeout
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import run
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import collection
+from evenkeel.chaos.experiment.conclusion import collection, grafana
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.history import pod_lives
@@ -52,6 +57,15 @@ class UnmeasuredError(Exception):
     def __init__(self, subjects: Sequence[Subject]) -> None:
         super().__init__("its requests failed before the fault, so nothing would have measured it")
         self.subjects = subjects
+
+
+class Injected(NamedTuple):
+    """What the blocks of a fault have shown."""
+
+    result: Result
+    times: FaultTimes | None = None  # None: the fault ended early
+    unused: Sequence[str] = ()  # the targets whose calls were never made
+    outermost: ExperimentRun | None = None  # None: its block has used Prometheus and Grafana itself
 
 
 @dataclass
@@ -87,9 +101,9 @@ class Executor:
                 self._require_clients(application, application.clients, fault, steady)
             application = replace(application, failing=frozenset(self.repairer.broken))
             kills = self._liveness_kills(application)
-            result, times, unused = self._inject(application, fault, settings, remaining_s)
+            result, times, unused, outermost = self._inject(application, fault, settings, remaining_s)
             if times is None or self.repairer.was_interrupted():
-                return result, None
+                return _annotated(outermost, result), None
             healthy = min(times.healthy, time.monotonic())
             self._watch(application, fault, times.injected, healthy, max(WATCH_S, watch_s))
             requests = traffic.requests()
@@ -111,6 +125,8 @@ class Executor:
             )
         if not experiments.needs_own_probes(fault, settings):
             result = structs.replace(result, targets=_targets(application, trial))
+        if outermost is not None:
+            result = _annotated(outermost, _verified(outermost, result, trial))
         overload = control_group.overload(trial, application)
         if overload:  # what is only slow needs time, and a restart adds load
             traffic.wait_until_steady(trial.failing, WARM_UP_S)
@@ -153,12 +169,11 @@ class Executor:
 
     def _inject(
         self, application: Application, fault: PlannedFault, settings: Settings, remaining_s: float
-    ) -> tuple[Result, FaultTimes | None, list[str]]:
-        """Return the result, the times unless the fault ended early, and the targets whose calls were never made."""
+    ) -> Injected:
         prepared = experiments.prepare(application, fault, settings, remaining_s)
         if experiments.needs_own_probes(fault, settings):
             result = run.run(*prepared[0], may_repeat=False)
-            return result, _times_of(result), []
+            return Injected(result, _times_of(result))
         blocks = [self._block(each, is_inner=index > 0) for index, each in enumerate(prepared)]
         unused: list[str] = []
         cluster = self.traffic.context.cluster
@@ -184,10 +199,10 @@ class Executor:
         result = _merged([collection.of_block(block.run).result() for block in blocks])
         runs = [block.run for block in blocks]
         if any(each.times.injected == inf or each.cut_short for each in runs):
-            return result, None, []
+            return Injected(result, outermost=runs[0])
         times = structs.replace(runs[0].times, rollback_started=min(each.times.rollback_started for each in runs))
         result.cpu_wait = starvation.cpu_wait_since([usage_before, cluster.cpu_usage()], times.injected)
-        return result, times, unused
+        return Injected(result, times, unused, runs[0])
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:
         """Wait until no proxy or resolver can lead a starting pod to these Services."""
@@ -242,6 +257,24 @@ class Executor:
             self.traffic.wait_until_steady(starting, healthy + start_s - time.monotonic(), since=healthy)
             if starting.isdisjoint(self.traffic.failing()):  # the time of their callers begins only now
                 self.traffic.wait_until_steady(awaited, RESPOND_WITHIN_S, since=healthy)
+
+
+def _verified(outermost: ExperimentRun, result: Result, trial: Trial) -> Result:
+    """Return the result with what Prometheus shows of the recovery.
+
+    A service that still fails is a weakness, which is confirmed and can be waived. Prometheus then only illustrates
+    it, and is not waited for, so that a late recovery is not taken for the effect of the repair.
+    """
+    recorded = metrics.read(outermost, max_wait_s=0 if trial.failing else metrics.MAX_SCRAPE_WAIT_S)
+    corroboration, checks = corroborate(recorded, outermost.profile.corroboration.errors, result.targets)
+    if trial.failing:
+        checks = [structs.replace(check, affects_verdict=False) for check in checks]
+    return with_checks(structs.replace(result, corroboration=corroboration), checks)
+
+
+def _annotated(outermost: ExperimentRun | None, result: Result) -> Result:
+    note = None if outermost is None else grafana.annotate_run(outermost, result)
+    return result if note is None else with_checks(result, [note])
 
 
 def _hold(block: Block, until: float) -> None:

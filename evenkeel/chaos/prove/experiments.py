@@ -65,7 +65,7 @@ def needs_own_probes(planned: PlannedFault, settings: Settings) -> bool:
     if planned.scenario is None:
         return False
     profile = settings.load_profile()
-    extras = (settings.app_url, settings.app_expect, settings.data_url, profile.objectives, settings.grafana_url)
+    extras = (settings.app_url, settings.app_expect, settings.data_url, profile.objectives)
     return planned.hits_nodes or any(extras) or locustfile.configured(settings, profile) is not None
 
 

@@ -1,4 +1,4 @@
-"""Reads the number of a Deployment's Ready pods over time, from kube-state-metrics or the kubelets' probe counters."""
+"""Reads the number of a workload's Ready pods over time, from kube-state-metrics or the kubelets' probe counters."""
 
 from __future__ import annotations
 
@@ -11,17 +11,29 @@ from evenkeel.kube.prometheus.series import Series, counter_increases, scrape_in
 
 FAILURE_THRESHOLD = 3  # consecutive failed probes until a pod is not Ready: Kubernetes' default
 DETECTION_SCRAPES = 2  # scrapes until such a change is visible
+_READY_METRICS = {
+    "Deployment": "kube_deployment_status_replicas_ready",
+    "StatefulSet": "kube_statefulset_status_replicas_ready",
+    "DaemonSet": "kube_daemonset_status_number_ready",
+}
+_POD_SUFFIXES = {"Deployment": "-[a-z0-9]+-[a-z0-9]+", "StatefulSet": "-[0-9]+", "DaemonSet": "-[a-z0-9]{5}"}
+KINDS = tuple(_READY_METRICS)
 
 
-def replicas_selector(namespace: str, deployment: str) -> str:
-    """Return the selector of the Deployment's Ready replicas in kube-state-metrics."""
-    return f'kube_deployment_status_replicas_ready{{namespace="{namespace}",deployment="{deployment}"}}'
+def replicas_selector(namespace: str, name: str, kind: str = "Deployment") -> str:
+    """Return the selector of a workload's Ready replicas in kube-state-metrics. `kind` is one of `KINDS`."""
+    return f'{_READY_METRICS[kind]}{{namespace="{namespace}",{kind.lower()}="{name}"}}'
 
 
-def probes_selector(namespace: str, deployment: str) -> str:
-    """Return the selector of the kubelets' counters of successful readiness probes of the Deployment's pods."""
+def probes_selector(namespace: str, name: str, kind: str = "Deployment") -> str:
+    """Return the selector of the kubelets' counters of successful readiness probes of a workload's pods."""
     matchers = f'probe_type="Readiness",result="successful",namespace="{namespace}"'
-    return f'prober_probe_total{{{matchers},pod=~"{deployment}-[a-z0-9]+-[a-z0-9]+"}}'
+    return f'prober_probe_total{{{matchers},pod=~"{pod_pattern(name, kind)}"}}'
+
+
+def pod_pattern(name: str, kind: str) -> str:
+    """Return a regular expression for the names of a workload's pods. Other controllers than `KINDS` add any suffix."""
+    return name + _POD_SUFFIXES.get(kind, "(-.+)?")
 
 
 def count_ready(counters: Sequence[Series], interval_s: float, begin: float, end: float) -> tuple[Series, float]:

@@ -28,7 +28,7 @@ from evenkeel.model.impact.cells import CellBuilder
 from evenkeel.model.impact.columns import Column, Columns
 from evenkeel.model.impact.down_now import CurrentState
 from evenkeel.model.impact.estimate import Estimate
-from evenkeel.model.impact.outage_limit import classify
+from evenkeel.model.impact.outage_limit import ServiceNames
 from evenkeel.model.impact.propagation import ServiceGraph
 from evenkeel.model.impact.single_node import blame_single_node
 from evenkeel.model.reachability.entries import serves_only_metrics
@@ -180,7 +180,7 @@ class RowBuilder:
         return blame_single_node([*rows, *shared_rows], self._snapshot, self._model.cluster)
 
     def _service_row(self, backend: Backend, dns_out: frozenset[Scenario]) -> Row:
-        tier, kind, system = classify(self._profile, backend)
+        tier, kind, system = ServiceNames.of(backend).classify(self._profile)
         objective = system or kind
         is_idle = adjustments.is_idle(backend)
         cells = self._simulated_cells(backend, objective, tier) if backend.serving or is_idle else []

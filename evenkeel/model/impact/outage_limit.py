@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from evenkeel.base.profile import Profile
@@ -30,11 +31,22 @@ class ServiceClass(NamedTuple):
     system: str = ""  # the product, if its pods elect a leader
 
 
-def classify(profile: Profile, backend: Backend) -> ServiceClass:
-    """Return the class of a service of the model."""
-    services, workloads = (["/".join(each.key) for each in own] for own in (backend.services, backend.workloads))
-    system = "" if backend.election is None else backend.election.product.name
-    return ServiceClass(profile.tier_of(services, workloads), system=system)
+class ServiceNames(NamedTuple):
+    """What a policy can know a service by. The names are NAMESPACE/NAME."""
+
+    services: Sequence[str]
+    workloads: Sequence[str]
+    system: str = ""
+
+    @classmethod
+    def of(cls, backend: Backend) -> ServiceNames:
+        """Return the names of a service of the model."""
+        services, workloads = (["/".join(each.key) for each in own] for own in (backend.services, backend.workloads))
+        return cls(services, workloads, "" if backend.election is None else backend.election.product.name)
+
+    def classify(self, profile: Profile) -> ServiceClass:
+        """Return the class that the policy gives to the service."""
+        return ServiceClass(profile.tier_of(self.services, self.workloads), system=self.system)
 
 
 def allowed_outage(

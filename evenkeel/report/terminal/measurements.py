@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from evenkeel.base.result.loads import Load
-from evenkeel.base.result.model import Experiment, Run, Verdict
+from evenkeel.base.result.model import RECOVERY_CHECK, Experiment, Run, Verdict
 from evenkeel.base.result.probe_summary import describe_probes
 from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.base.wording import join_truncated
@@ -77,13 +77,15 @@ def describe_prometheus(experiments: Sequence[Experiment]) -> str:
     if not any(each.corroboration.source for each in injected):
         return ""
     contradicted = [each for each in injected if Verdict.FAIL in _prometheus_verdicts(each)]
-    confirmed = sum(Verdict.PASS in seen and Verdict.FAIL not in seen for seen in map(_prometheus_verdicts, injected))
-    sentence = f"Prometheus confirms the recovery from {confirmed:,} of {wording.count(len(injected), 'fault')}"
-    return (
-        f"{sentence}, and disagrees about {join_truncated([each.fault or each.name for each in contradicted])}."
-        if contradicted
-        else f"{sentence}."
-    )
+    checks = [check for fault in injected if fault not in contradicted for check in fault.checks]
+    recoveries = [check for check in checks if check.name == RECOVERY_CHECK]
+    confirmed = sum(check.verdict is Verdict.PASS for check in recoveries)
+    text = f"Prometheus confirms the recovery from {confirmed:,} of {wording.count(len(injected), 'fault')}"
+    if contradicted:
+        text += f", and disagrees about {join_truncated([fault.fault or fault.name for fault in contradicted])}"
+    if lacking := sum(check.verdict is Verdict.NOT_APPLICABLE for check in recoveries):
+        text += f". It lacks the series for {lacking:,}; the report says which"
+    return f"{text}."
 
 
 def _prometheus_verdicts(fault: Experiment) -> set[Verdict]:

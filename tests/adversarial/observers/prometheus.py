@@ -5,15 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Mapping
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import msgspec
 import pytest
 
 from evenkeel.base import profile as profiles
-from evenkeel.chaos.experiment.conclusion import corroborate
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.base.result.model import RECOVERY_CHECK
+from evenkeel.chaos.checks.corroboration import corroborate
+from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Check, Corroboration
 from evenkeel.kube.objects.cluster import Node
@@ -92,8 +93,8 @@ class PrometheusHarness:
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.time = FakeTime()
         self.prometheus = FakePrometheus(self.time)
-        monkeypatch.setattr(corroborate, "time", self.time)
-        monkeypatch.setattr(corroborate, "prometheus_for", lambda *_: self.prometheus)
+        monkeypatch.setattr(metrics, "time", self.time)
+        monkeypatch.setattr(metrics, "prometheus_for", lambda *_: self.prometheus)
 
     def corroborate(self) -> tuple[Corroboration, Check]:
         """Return the corroboration and the check derived from it."""
@@ -101,16 +102,19 @@ class PrometheusHarness:
         run: Any = SimpleNamespace(
             settings=SimpleNamespace(prometheus_url=self.prometheus.address),
             context=SimpleNamespace(
-                cluster=None, nodes=lambda: [node], app_namespace="reference", app_name="web", only_pods=False
+                cluster=SimpleNamespace(confined_to=""),
+                nodes=lambda: [node],
+                all_applications=[Application("Deployment", "reference", "web")],
+                bystanders=[],
+                about=lambda _: SimpleNamespace(workload=lambda: SimpleNamespace(spec=SimpleNamespace(replicas=4))),
+                only_pods=False,
             ),
             profile=profiles.load("lab"),
             clock=SimpleNamespace(to_unix_time=lambda monotonic: monotonic + DAY),
             times=FaultTimes(injected=INJECTED, healthy=HEALTHY),
         )
-        corroboration, checks = corroborate.corroborate(
-            cast("ExperimentRun", run), Measurement(steady_since=INJECTED - 5), []
-        )
-        return corroboration, next(check for check in checks if check.name == corroborate.RECOVERY_CHECK)
+        corroboration, checks = corroborate.corroborate(metrics.read(run), run.profile.corroboration.errors, [])
+        return corroboration, next(check for check in checks if check.name == RECOVERY_CHECK)
 
     def assert_rejected(self, reason: str) -> None:
         """Assert that Prometheus is rejected as unreliable for the given reason."""

@@ -17,6 +17,7 @@ from tests.chaos.load.simulated import SimulatedCluster
 from tests.chaos.load.test_existing_service import HPA_PATH, existing_service_settings, hpa  # noqa: F401 - a fixture
 from tests.chaos.prober.local_server import LocalServer
 from tests.kube.prometheus.server import serving
+from tests.run_files import content_of
 
 pytestmark = pytest.mark.integration
 
@@ -30,7 +31,7 @@ def files_with_credentials(folder: Path) -> list[str]:
     files = []
     for path in folder.rglob("*"):
         if path.is_file():
-            content = path.read_bytes()
+            content = content_of(path)
             content += gzip.decompress(content) if content[:2] == b"\x1f\x8b" else b""
             if PASSWORD.encode() in content or TOKEN.encode() in content:
                 files.append(str(path.relative_to(folder)))

@@ -38,7 +38,7 @@ def context(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path) -> ExperimentCon
 
 
 def admitted(context: ExperimentContext, target: Target = routes.DNS_TARGET) -> dict[str, Any]:
-    return Client(context.rest, "run", placements.candidates(context, ())[0], [target], Path()).admitted_pod(60)
+    return Client(context.rest, "run", placements.candidates(context, ())[0], [target]).admitted_pod(60)
 
 
 def join_mesh(api: FakeApi) -> None:
@@ -144,7 +144,7 @@ def test_a_sidecar_that_is_never_ready_is_named_and_its_pod_removed(
 
     def make_client(placement: placements.Placement) -> Client:
         assert placement is first, "another architecture would not help"
-        return Client(context.rest, "run", placement, [routes.DNS_TARGET], Path())
+        return Client(context.rest, "run", placement, [routes.DNS_TARGET])
 
     monkeypatch.setattr(client, "START_TIMEOUT_S", 0.5)
     monkeypatch.setattr(client, "SIDECAR_TIMEOUT_S", 0.0)

@@ -11,11 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.clients.prober.sample import read, write_recording
+from evenkeel.chaos.checks.in_cluster import mark_incomplete, worst_result
 from evenkeel.chaos.clients.probes import client as clients
 from evenkeel.chaos.clients.probes import placements, routes
 from evenkeel.chaos.clients.probes.client import Client
-from evenkeel.chaos.experiment.conclusion.in_cluster import mark_incomplete, worst_result
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Target
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
@@ -30,7 +29,7 @@ def client(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path, monkeypatch: pyte
     """Yield a started client that probes DNS, once its first log line has been read."""
     monkeypatch.setattr(clients, "FINAL_LOG_READ_TIMEOUT_S", 1.0)
     rest = Rest.for_cluster(KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake"))
-    dns_client = Client(rest, "run-1", placements.find(rest, ())[0], [routes.DNS_TARGET], tmp_path / "samples")
+    dns_client = Client(rest, "run-1", placements.find(rest, ())[0], [routes.DNS_TARGET])
     dns_client.create_pod(60)
     dns_client.start()
     deadline = time.monotonic() + 60
@@ -99,8 +98,6 @@ def test_samples_written_while_the_log_was_unreadable_are_read_later(
     samples = client.recording().samples["dns"]
     assert [sample.seq for sample in samples] == list(range(len(samples)))
     assert samples[-1].scheduled >= until - 1.5
-    write_recording(client.file, client.recording())
-    assert read(client.file).samples["dns"] == samples
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="compares the age of the last log line with 5 s")

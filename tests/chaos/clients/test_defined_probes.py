@@ -37,6 +37,7 @@ from tests.adversarial.secrets.authority import Authority
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service
 from tests.chaos.prober.servers import Request, grpc_server, http_server, response
+from tests.run_files import content_of
 
 pytestmark = pytest.mark.integration(waits=True)
 
@@ -89,7 +90,7 @@ def test_a_real_request_sees_the_outage_that_a_connect_misses_and_leaks_nothing(
     visible = [b64decode(file) for manifest in objects.values() for file in manifest.get("binaryData", {}).values()]
     visible += [json.dumps(kubelet.started).encode(), msgspec.json.encode(result)]
     visible += [kubelet.log(pod, 10_000)[1].encode() for pod in kubelet.processes]
-    visible += [file.read_bytes() for top in ("run", "state") for file in (tmp_path / top).rglob("*") if file.is_file()]
+    visible += [content_of(file) for top in ("run", "state") for file in (tmp_path / top).rglob("*") if file.is_file()]
     assert SECRET.encode() not in b"".join(visible)
     assert [path for path in objects if "/secrets/" in path]
     assert not [path for path in api.objects if "/secrets/" in path]
@@ -164,7 +165,7 @@ def test_the_default_request_has_the_headers_of_the_readiness_probe_and_unsent_p
         create_service(api, "web", ports=[{"port": port}])
         result = runner.run("pod-kill", with_probes(settings, {}, key="reference/other"))
     assert [(service.evidence, service.detail) for service in result.services] == [(Evidence.TESTED, "GET /")]
-    files = [file.read_bytes() for file in Path(settings.run_directory).rglob("*.samples")]
+    files = [content_of(file) for file in Path(settings.run_directory).rglob("*.gz")]
     assert files
     assert SECRET.encode() not in b"".join([*files, msgspec.json.encode([result, kubelet.started])])
     assert "not sent to reference/other" in result_text(result)

@@ -16,10 +16,10 @@ import msgspec
 import pytest
 
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.chaos.clients.prober.sample import read
 from evenkeel.chaos.clients.probes import client
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.experiment.measuring import baseline
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.result import Check, Result, Target
@@ -92,9 +92,9 @@ def test_available_service_passes_and_no_client_pod_is_left(
     assert len(kubelet.started) == 3  # the first one tries `GET /`
     assert len({pod["spec"]["nodeName"] for pod in kubelet.started}) == 2
     assert not [path for path in api.objects if path.startswith((OWN_PODS, CONFIG_MAPS))]
-    file = target(result, "dns").samples
-    assert file is not None
-    assert read(tmp_path / "run" / file).suspended_s is not None
+    assert result.history is not None
+    pods = history_file.load(tmp_path / "run" / result.history).probes.pods
+    assert [bool(pod.recording.samples["dns"]) for pod in pods] == [True, True]
 
 
 def test_nothing_is_changed_if_the_prober_cannot_be_built(

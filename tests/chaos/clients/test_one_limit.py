@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.outage import compute_outage
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.chaos.clients.traffic import outages
-from evenkeel.chaos.experiment.conclusion.probe_results import evaluate_outage
 from evenkeel.chaos.result import FAIL, PASS, Verdict, timestamp
 from evenkeel.model.impact.outage_limit import OutageLimit
 

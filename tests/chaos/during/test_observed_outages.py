@@ -21,7 +21,7 @@ from evenkeel.chaos.clients.prober.outage import Interval, compute_outage
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation, Subject, period_of, results
-from evenkeel.chaos.history.cluster_history import History, Seen
+from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, timestamp
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import LabelSelector, Pod
@@ -63,7 +63,9 @@ class Story:
     """A cluster with the pods web-1 and db-1 on node a, and web-2 on node b, and what then happens to it."""
 
     def __init__(self) -> None:
-        self.history = History({f"shop/{name}": LabelSelector(match_labels={"app": name}) for name in ("web", "db")})
+        self.history = ClusterHistory(
+            {f"shop/{name}": LabelSelector(match_labels={"app": name}) for name in ("web", "db")}
+        )
         for name in "abc":
             self.node(0, name)
         for name, node in {"web-1": "a", "web-2": "b", "db-1": "a"}.items():

@@ -3,21 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import cast
 
 import pytest
 
 from evenkeel.base import profile
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
-from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.fault_checks import check_after_rollback
 from evenkeel.chaos.faults.injection_record import InjectionRecord
-from evenkeel.chaos.faults.network.bad_link import IMPAIRMENTS, BadLink
-from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.faults.network.bad_link import IMPAIRMENTS, BadLink, check_errors_and_latency
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE
-
-CONTEXT = cast(ExperimentContext, None)
-VICTIM = Victim(kind="Link", name="worker-1", nodes=("worker-1",), target="loss")
 
 
 @pytest.mark.parametrize(
@@ -56,7 +49,7 @@ def check_verdicts(samples: list[Sample]) -> dict[str, str]:
         rollback_started=10.0,
         rollback_finished=10.5,
     )
-    return {c.name: c.verdict for c in check_after_rollback(BadLink().checks, CONTEXT, VICTIM, record)}
+    return {c.name: c.verdict for c in check_errors_and_latency(record)}
 
 
 def test_few_failures_and_fast_responses_pass() -> None:

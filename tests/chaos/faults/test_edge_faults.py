@@ -8,12 +8,13 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.model import Bucket, Window
+from evenkeel.chaos.checks import dependencies
 from evenkeel.chaos.clients.prober.sample import Recording
 from evenkeel.chaos.context import edges
 from evenkeel.chaos.context.edges import EdgeObservation
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.conclusion import dependencies
+from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps import consent, injection, preparation
@@ -96,12 +97,14 @@ def test_a_dependency_without_an_address_is_refused(api: FakeApi, settings: Sett
 class _Recorded:
     """The prober of a finished run."""
 
+    ended_early = ""
+
     def __init__(self, caller: Caller) -> None:
         self._series = probed(caller, replace(PROBE, application="Deployment reference/web"), until=50)
 
     def recording(self) -> Recording:
         samples = {series.target.name: list(series.samples) for series in self._series}
-        return Recording(targets=[series.target for series in self._series], samples=samples)
+        return Recording(targets=[series.target for series in self._series], samples=samples, suspended_s=0)
 
 
 def concluded(run: ExperimentRun, caller: Caller, *traffic: Target, leak: str = "", **observed: Any) -> Result:
@@ -113,7 +116,7 @@ def concluded(run: ExperimentRun, caller: Caller, *traffic: Target, leak: str = 
         run.victim.edges
     )
     result = Result(name="dependency-block", verdict=Verdict.UNKNOWN, targets=list(traffic))
-    dependencies.add_outcomes(run, measurement, result)
+    dependencies.add_outcomes(collection.collect(run, measurement), run.profile, result)
     return result
 
 

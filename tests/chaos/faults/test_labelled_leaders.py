@@ -9,11 +9,9 @@ from typing import Any
 
 import pytest
 
-from evenkeel.base.profile import Profile
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.labelled_system import TARGET
-from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.systems import leader_node_failure, stateful
 from evenkeel.chaos.faults.systems.members_kill import MembersKill
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
@@ -107,20 +105,18 @@ def test_one_of_two_databases_is_never_guessed(context: ExperimentContext) -> No
 def test_a_member_whose_pod_is_gone_has_not_returned(context: ExperimentContext) -> None:
     add_database(context, CNPG, CNPG_PRIMARY)
     victim = stateful.select_leader(context, TARGET)
-    record = InjectionRecord(fault="F-47", profile=Profile(name="any", recovery_budget_s=0.01), samples={}, injected=0)
-    [whole] = leader_node_failure.check_members_rejoin(context, victim, record)
+    [whole] = leader_node_failure.check_members_rejoin(context, victim, limit_s=0.01)
     context.rest.delete(resource_path("pods", context.app_namespace, victim.name))
-    [incomplete] = leader_node_failure.check_members_rejoin(context, victim, record)
+    [incomplete] = leader_node_failure.check_members_rejoin(context, victim, limit_s=0.01)
     assert (whole.verdict, incomplete.verdict) == ("pass", "fail")
 
 
 def test_stale_label_does_not_hide_a_takeover_but_fails_if_it_stays(context: ExperimentContext) -> None:
     add_database(context, CNPG, CNPG_PRIMARY)
     victim = stateful.select_leader(context, TARGET)
-    record = InjectionRecord(fault="F-47", profile=Profile(name="any", recovery_budget_s=0.01), samples={}, injected=0)
 
     def verdicts() -> list[str]:
-        return [check.verdict for check in stateful.check_one_labelled_leader(context, victim, record)]
+        return [check.verdict for check in stateful.check_one_labelled_leader(context, victim, limit_s=0.01)]
 
     relabel(context, "db-0", CNPG_PRIMARY)
     assert (stateful.target_system(context).leader(), verdicts()) == ("db-0", ["fail"])

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample, SamplesError, read, stream, write_recording
+from evenkeel.chaos.clients.prober.sample import Outcome, Sample, SamplesError, Writer, read, stream
 
 TARGET = Target(name="GET /orders/{id}", url="http://127.0.0.1")
 SAMPLES = [Sample.of(TARGET.name, seq, seq, seq, seq + 0.5, outcome) for seq, outcome in enumerate(Outcome)]
 
 
 def saved(folder: Path, *targets: Target) -> Path:
-    write_recording(folder / "samples", Recording(targets=targets, samples={TARGET.name: SAMPLES}))
+    with closing(Writer(folder / "samples", targets)) as writer:
+        for sample in SAMPLES:
+            writer.add(sample)
+        writer.end()
     return folder / "samples"
 
 

@@ -39,7 +39,7 @@ def restarted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     names: list[str] = []
     times = FaultTimes(injected=0, injection_finished=1, rollback_started=20, healthy=25)
     monkeypatch.setattr(health, "restart", lambda _, app, __: names.append(app.name))
-    monkeypatch.setattr(Executor, "_inject", lambda *_: (experiment(), times, []))
+    monkeypatch.setattr(Executor, "_inject", lambda *_: execution.Injected(experiment(), times))
     monkeypatch.setattr(Executor, "_baseline", lambda self, *_, **__: {each.name for each in self.traffic.requests()})
     monkeypatch.setattr(execution, "time", MagicMock(monotonic=lambda: END))
     monkeypatch.setattr(pod_lives, "liveness_kills", lambda *_: Counter())

@@ -15,6 +15,7 @@ from typer.testing import CliRunner
 from evenkeel.audit.header import profile_header
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile.fields import Traffic
+from evenkeel.chaos.checks import locust_requests
 from evenkeel.chaos.clients.traffic import locustfile, outages
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context.settings import Settings
@@ -46,7 +47,7 @@ def disrupt(
         fault()
         time.sleep(2.5)
         period = outages.Period(start=start, end=time.monotonic(), format_timestamp=timestamp)
-        targets, check = traffic.evaluate(period)
+        targets, check = locust_requests.evaluate(traffic.finish(), period, limit_s)
     finally:
         traffic.stop()
     return {target.name: target for target in targets}, check

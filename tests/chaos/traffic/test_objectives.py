@@ -82,8 +82,8 @@ def test_every_moment_of_the_period_counts(prometheus: Prometheus) -> None:
         Objective("lost", 'errors{case="lost"}', max=5): "unknown",
         Objective("NaN", "sum(errors) * 0 / 0", max=5): "unknown",
     }
-    outcomes = objectives.Objectives(list(expected), prometheus).evaluate(start, time.monotonic())
-    assert {outcome.objective: outcome.verdict for outcome in outcomes} == expected
+    readings = objectives.Objectives(list(expected), prometheus).read(start, time.monotonic())
+    assert {objective: objectives.evaluate(objective, readings).verdict for objective in expected} == expected
 
 
 def test_a_value_from_before_the_end_of_the_period_does_not_pass(
@@ -91,8 +91,8 @@ def test_a_value_from_before_the_end_of_the_period_does_not_pass(
 ) -> None:
     monkeypatch.setattr(objectives, "MAX_SAMPLE_AGE_S", -1)
     now = time.monotonic()
-    configured = objectives.Objectives([Objective("steady", 'errors{case="steady.a"}', max=5)], prometheus)
-    [outcome] = configured.evaluate(now, now + 30)
+    steady = Objective("steady", 'errors{case="steady.a"}', max=5)
+    outcome = objectives.evaluate(steady, objectives.Objectives([steady], prometheus).read(now, now + 30))
     assert outcome.verdict == "unknown"
     assert "was not scraped" in outcome.message
 

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Sequence
 
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.checks.corroboration.query_period import QueryPeriod
+from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.history.metrics import QueryPeriod, ReadyPods
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, PrometheusObservation
 from evenkeel.kube.prometheus import ready_pods
 from evenkeel.kube.prometheus.series import Series, find_absence, scrape_interval
@@ -16,23 +18,24 @@ READINESS_STATEMENT = "readiness"
 ETCD_LEADER_STATEMENT = "etcd leader"
 UP_METRIC = "up"
 ETCD_IS_LEADER_METRIC = "etcd_server_is_leader"
+LATE_SCRAPE_FACTOR = 1.5
 TOO_FEW_SAMPLES = "too few samples before the fault"
 
 
-def targets(period: QueryPeriod, *, only_pods: bool = False) -> PrometheusObservation:
+def targets(period: QueryPeriod, *, only_pods_of: Sequence[Application] = ()) -> PrometheusObservation:
     """Check that each job has as many scrape targets up as before. They are counted, because pods get replaced.
 
-    After a fault that hit `only_pods`, the targets on nodes and in other namespaces may stay down.
+    After a fault that hit `only_pods_of` some workloads, the targets on nodes and in other pods may stay down.
     """
     interval_s = scrape_interval(period.up_series)
-    before = [series for series in period.up_series if series.at(period.injected) == 1]
+    before = [series for series in period.up_series if _was_up(series, period.injected, interval_s or 0.0)]
     if interval_s is None or not before:
         message = "no samples from before the fault"
         if interval_s is None:
             message = "no samples from the time of the experiment: is this the right Prometheus?"
         return period.statement(TARGETS_STATEMENT, UP_METRIC, UNKNOWN, message)
-    counted = [series for series in period.up_series if not (only_pods and _is_elsewhere(series, period.namespace))]
-    expected = Counter(series.labels.get("job", "") for series in counted if series.at(period.injected) == 1)
+    counted = [series for series in period.up_series if not _is_elsewhere(series, only_pods_of)]
+    expected = Counter(series.labels.get("job", "") for series in before if not _is_elsewhere(series, only_pods_of))
     current = Counter(
         series.labels.get("job", "") for series in counted if series.times_up(period.recent_since(interval_s))
     )
@@ -59,34 +62,26 @@ def targets(period: QueryPeriod, *, only_pods: bool = False) -> PrometheusObserv
     return period.statement(TARGETS_STATEMENT, UP_METRIC, PASS, message, interval_s, first, recovered_at)
 
 
-def readiness(period: QueryPeriod) -> PrometheusObservation:
-    """Check that as many pods are Ready as before, from kube-state-metrics or the kubelets' probe metrics.
-
-    Raises:
-        PrometheusError: A query failed.
-    """
-    query = ready_pods.replicas_selector(period.namespace, period.app)
-    if all_series := period.samples(query):
-        series = max(all_series, key=lambda candidate: len(candidate.times))  # several servers may export it
-        return _ready(period, query, scrape_interval([series]), series)
-    query = ready_pods.probes_selector(period.namespace, period.app)
-    return probes(period, query, period.samples(query))
-
-
-def probes(period: QueryPeriod, query: str, counters: Sequence[Series]) -> PrometheusObservation:
-    """Evaluate readiness from the counters of successful readiness probes. A pod is Ready while its counter rises."""
-    interval_s = scrape_interval(counters)
-    if not counters:
-        message = f"no metrics for the readiness of {period.namespace}/{period.app}: scrape kube-state-metrics or "
-        return period.statement(READINESS_STATEMENT, query, NOT_APPLICABLE, f"{message}/metrics/probes")
-    if interval_s is None:
+def readiness(period: QueryPeriod, workload: ReadyPods) -> PrometheusObservation:
+    """Check that as many pods are Ready as before, from kube-state-metrics or the kubelets' probe metrics."""
+    query = workload.query
+    if not workload.series:
+        message = f"no series shows the readiness of {workload.app}: scrape kube-state-metrics or /metrics/probes"
+        return period.statement(READINESS_STATEMENT, query, NOT_APPLICABLE, message)
+    if not workload.counts_probes:
+        series = max(workload.series, key=lambda candidate: len(candidate.times))  # several servers may export it
+        return _ready(period, query, scrape_interval([series]), series, workload.replicas)
+    if (interval_s := scrape_interval(workload.series)) is None:
         return period.statement(READINESS_STATEMENT, query, UNKNOWN, TOO_FEW_SAMPLES)
-    pods, lag_s = ready_pods.count_ready(counters, interval_s, period.baseline_start, period.now)
-    return _ready(period, query, lag_s / 2, pods)
+    containers = {series.labels.get("container") for series in workload.series}  # each has a counter of its own
+    pods, lag_s = ready_pods.count_ready(workload.series, interval_s, period.start, period.now)
+    return _ready(period, query, lag_s / 2, pods, workload.replicas * len(containers))
 
 
-def _ready(period: QueryPeriod, query: str, interval_s: float | None, pods: Series) -> PrometheusObservation:
-    """Evaluate `pods`, the number of Ready pods over time."""
+def _ready(
+    period: QueryPeriod, query: str, interval_s: float | None, pods: Series, desired: int
+) -> PrometheusObservation:
+    """Evaluate `pods`, the number of Ready pods over time. Those beyond the `desired` number need not come back."""
     before = pods.at(period.injected)
     if interval_s is None or not before:
         message = "no pod was seen Ready before the fault" if before == 0 else TOO_FEW_SAMPLES
@@ -95,6 +90,7 @@ def _ready(period: QueryPeriod, query: str, interval_s: float | None, pods: Seri
         return period.statement(
             READINESS_STATEMENT, query, UNKNOWN, f"not exported any more since {period.since(pods.times[-1]):+.1f} s"
         )
+    before = min(before, desired)
     downtime = find_absence(pods.times, [value >= before for value in pods.values], period.injected)
     if downtime is None:
         message = f"{before:.0f} pods Ready throughout, within {period.resolution(interval_s):.1f} s"
@@ -143,9 +139,22 @@ def etcd_leader(period: QueryPeriod, members: Sequence[Series]) -> PrometheusObs
     return period.statement(ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, PASS, message, interval_s, back=min(others))
 
 
-def _is_elsewhere(series: Series, namespace: str) -> bool:
+def _was_up(series: Series, at: float, interval_s: float) -> bool:
+    """The series of a deleted pod just ends, so its last value counts only until the next scrape is overdue."""
+    return series.at(at) == 1 and any(up <= at for up in series.times_up(at - LATE_SCRAPE_FACTOR * interval_s))
+
+
+def _is_elsewhere(series: Series, apps: Sequence[Application]) -> bool:
+    return bool(apps) and not any(_may_belong_to(series, app) for app in apps)
+
+
+def _may_belong_to(series: Series, app: Application) -> bool:
     labels = series.labels
-    return labels["namespace"] != namespace if "namespace" in labels else "node" in labels and "pod" not in labels
+    if labels.get("namespace", app.namespace) != app.namespace:
+        return False
+    if "pod" in labels:
+        return bool(re.fullmatch(ready_pods.pod_pattern(re.escape(app.name), app.kind), labels["pod"]))
+    return "namespace" in labels or "node" not in labels
 
 
 def _location(series: Series) -> str:

@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from itertools import pairwise
 
-from evenkeel.chaos.checks.corroboration.query_period import RECENT_SCRAPES, QueryPeriod
-from evenkeel.kube.objects.cluster import Node
+from evenkeel.chaos.history.metrics import RECENT_SCRAPES, QueryPeriod
 from evenkeel.kube.prometheus.client import ClockOffset
 from evenkeel.kube.prometheus.series import Series, scrape_interval
 
@@ -32,12 +31,11 @@ def clock_problem(first: ClockOffset, last: ClockOffset, clock_step_s: float) ->
     return ""
 
 
-def target_problem(up: Sequence[Series], nodes: Collection[Node]) -> str:
-    """Return a problem if no scrape target has a label with the name or address of one of `nodes`."""
-    names = {node.name for node in nodes}.union(*(node.addresses for node in nodes))
+def target_problem(up: Sequence[Series], names: Collection[str]) -> str:
+    """Return a problem if no scrape target has a label with one of the `names` or addresses of the nodes."""
     labels = {value for series in up for value in series.labels.values()}
     labels |= {value.rpartition(":")[0].strip("[]") for value in labels}
-    if not up or names & labels:
+    if not up or labels.intersection(names):
         return ""
     return "none of its targets is a node of this cluster: does it monitor another one?"
 

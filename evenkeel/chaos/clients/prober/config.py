@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from evenkeel.base.confidentiality.redact import address
+from evenkeel.base.confidentiality.redact import HIDDEN, address
 from evenkeel.kube.connection.endpoint import Endpoint
 from evenkeel.kube.tls import Tls
 
@@ -96,7 +96,7 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
             headers={},
             identity=(),
             tls=Tls(),
-            body="",
+            body=self.body and HIDDEN,  # it tells a TCP request from a connect
             expect="",
         )
 

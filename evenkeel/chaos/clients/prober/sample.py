@@ -7,7 +7,6 @@ the monotonic clock, which all processes of this machine share; the header relat
 
 from __future__ import annotations
 
-import contextlib
 import os
 import time
 import zlib
@@ -118,6 +117,11 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     samples: dict[str, list[Sample]]  # by target, in order of schedule
     began: float = 0.0  # the header's start time, which identifies the file
     suspended_s: float | None = None  # how long the machine was suspended; None: the file has no end marker
+
+    @property
+    def public(self) -> Recording:
+        """A copy that is safe to write to disk."""
+        return msgspec.structs.replace(self, targets=[target.public for target in self.targets])
 
 
 class SamplesError(Exception):
@@ -242,19 +246,6 @@ class Writer:
         self._checksum = zlib.crc32(data, self._checksum)
         if os.write(self._file, data) < len(data):
             raise OSError(f"{self._path}: only part of the samples could be written; is the disk full?")
-
-
-def write_recording(path: Path, recording: Recording) -> None:
-    """Write a complete recording, such as one from an in-cluster client, to a samples file.
-
-    Raises:
-        OSError: The file can't be written.
-    """
-    with contextlib.closing(Writer(path, recording.targets)) as writer:
-        for samples in recording.samples.values():
-            for sample in samples:
-                writer.add(sample)
-        writer.end()
 
 
 def suspended_s() -> float:

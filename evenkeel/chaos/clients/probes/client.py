@@ -16,7 +16,6 @@ import time
 from base64 import b64encode
 from collections.abc import Iterator, Sequence
 from http import HTTPStatus
-from pathlib import Path
 from typing import Any
 
 import msgspec
@@ -65,10 +64,9 @@ WHOLE_LOG_TAIL_LINES = 1_000_000  # more than any log has
 class Client:
     """A probe pod and the thread that reads its log from `start` to `read_back`. `recording` is thread-safe."""
 
-    def __init__(self, rest: Rest, run: str, placement: Placement, targets: Sequence[Target], file: Path) -> None:
-        """Prepare a client without creating its pod. `file` is where its samples are saved afterwards."""
+    def __init__(self, rest: Rest, run: str, placement: Placement, targets: Sequence[Target]) -> None:
+        """Prepare a client without creating its pod."""
         self.node = placement.name
-        self.file = file
         self.targets = targets
         self.log_problem = ""  # why the log is incomplete; empty if it is complete
         self.clock_error_s = math.inf

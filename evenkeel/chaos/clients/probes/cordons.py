@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Iterable
-from pathlib import Path
 
 import msgspec
 
@@ -56,7 +55,7 @@ def _scheduler_response(context: ExperimentContext, pod: Pod) -> str:
     if not (candidates := placements.candidates(context, ())):
         raise RestError("no pod of the application can be the model for a trial pod")
     run, namespace = f"cordon-{secrets.token_hex(3)}", candidates[0].namespace
-    trial = Client(context.rest, run, candidates[0], [], Path())
+    trial = Client(context.rest, run, candidates[0], [])
     manifest = trial.admitted_pod(lasts_s=0)
     terms = [{"matchFields": [{"key": "metadata.name", "operator": "In", "values": [pod.spec.node_name]}]}]
     manifest["spec"] |= {

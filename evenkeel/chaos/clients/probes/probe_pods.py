@@ -251,7 +251,7 @@ class ProbePods:
                 journal = safety_session.for_cluster(self._cluster).journal
                 client.record_removal(journal, self._cluster, self._run, self._targets, placement.namespace)
                 self._namespaces.add(placement.namespace)
-            pod = _Pod(Client(self._rest, self._run, placement, self._targets, self.path))
+            pod = _Pod(Client(self._rest, self._run, placement, self._targets))
             self._pods = [*self._pods, pod]
             try:
                 pod.client.create_pod(LIFETIME_S, evictable=True)

@@ -14,7 +14,6 @@ from functools import partial
 from http import HTTPStatus
 from itertools import chain
 from math import inf
-from pathlib import Path
 from urllib.parse import urlsplit
 
 from msgspec import Struct
@@ -332,7 +331,7 @@ def sending(context: ExperimentContext, targets: Sequence[Target], avoided: Coll
 def _pod(
     context: ExperimentContext, run: str, targets: Sequence[Target], candidates: Sequence[placements.Placement]
 ) -> Iterator[Client]:
-    make_client = partial(Client, context.rest, run, targets=targets, file=Path())
+    make_client = partial(Client, context.rest, run, targets=targets)
     [pod] = startup.start_pods(context, make_client, candidates, 1, LIFETIME_S)
     pod.start(POLL_S, READ_TIMEOUT_S)
     try:

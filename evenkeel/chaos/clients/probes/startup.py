@@ -5,7 +5,6 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable, Sequence
 from functools import cache
-from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -106,7 +105,7 @@ def dry_run(context: ExperimentContext, profile: Profile) -> str:
     probes = (probe for defined in profile.probes.values() for probe in defined)
     needs_secret = any(not (probe.url or probe.service_proxy) for probe in probes)
     target = replace(routes.DNS_TARGET, from_profile=needs_secret)
-    Client(context.rest, "dry-run", candidates[0], [target], Path()).admitted_pod(lasts_s=0)
+    Client(context.rest, "dry-run", candidates[0], [target]).admitted_pod(lasts_s=0)
     advice = network_advice(context, candidates[0])
     return advice and f"If this cluster enforces it, {advice}"
 

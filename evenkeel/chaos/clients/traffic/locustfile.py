@@ -57,7 +57,7 @@ def configured(settings: Settings, profile: Profile) -> Traffic | None:
         return None
     if not 0 < traffic.users <= MAX_LOCUST_USERS or traffic.spawn_rate <= 0:
         raise LocustfileError(traffic, f"choose 1 to {MAX_LOCUST_USERS} users, and a spawn rate above 0")
-    return traffic if settings.max_outage_s is None else replace(traffic, max_outage_s=settings.max_outage_s)
+    return traffic
 
 
 def default_host(settings: Settings) -> str:

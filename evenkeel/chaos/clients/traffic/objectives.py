@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 import msgspec
 
@@ -50,6 +50,14 @@ class Outcome(msgspec.Struct, frozen=True):
         return f"{objective.name} ({bound} {objective.limit:g}): {self.description}"
 
 
+class Reading(msgspec.Struct, frozen=True):
+    """The result of an objective's range query of `step_count` steps. With a `problem`, it can fail but not pass."""
+
+    series: Sequence[Series] = ()
+    step_count: int = 0
+    problem: str = ""
+
+
 class Objectives:
     """The objectives of a profile, with the Prometheus that evaluates them."""
 
@@ -92,19 +100,19 @@ class Objectives:
         worst = _worst(objective, values)
         return "" if objective.is_met_by(worst) else f"it is {worst:.4g}, beyond its limit of {objective.limit:g}"
 
-    def evaluate(self, start: float, end: float) -> list[Outcome]:
-        """Evaluate the objectives from `start` until the first scrape after `end`, both on the monotonic clock."""
+    def read(self, start: float, end: float) -> dict[str, Reading]:
+        """Return the result of each query from `start` until the first scrape after `end` (monotonic times)."""
         deadline = time.monotonic() + MAX_SAMPLE_AGE_S
-        outcomes = []
+        readings = {}
         for objective in self._objectives:
             try:
                 offset = time.time() - time.monotonic() + self._prometheus.clock().ahead_s
-                outcomes.append(self._evaluate(objective, start + offset, end + offset, deadline))
+                readings[objective.query] = self._read(objective, start + offset, end + offset, deadline)
             except PrometheusError as error:
-                outcomes.append(Outcome(objective, UNKNOWN, str(error)))
-        return outcomes
+                readings[objective.query] = Reading(problem=str(error))
+        return readings
 
-    def _evaluate(self, objective: Objective, start: float, end: float, deadline: float) -> Outcome:
+    def _read(self, objective: Objective, start: float, end: float, deadline: float) -> Reading:
         selectors = promql.current_selectors(objective.query)
         for _ in attempts(deadline - time.monotonic(), POLL_S):
             sample_times = {selector: times for selector in selectors if (times := self._sample_times(selector))}
@@ -114,15 +122,14 @@ class Objectives:
         step_s = max(1, math.ceil((last_sample - start) / MAX_STEPS))
         steps = range(math.floor(start), math.ceil(last_sample) + step_s, step_s)
         time.sleep(step_s)  # the last step must not lie in the future
-        outcome = evaluate_series(objective, self._prometheus.evaluate_range(objective.query, steps), len(steps))
-        if outcome.verdict != PASS:
-            return outcome
+        labelled = self._prometheus.evaluate_range(objective.query, steps)
+        result = [msgspec.structs.replace(series, labels={}) for series in labelled]  # a label may hold a secret
         # Prometheus repeats the last sample for five minutes, so a value does not show that anything was scraped.
         for selector, times in sample_times.items():
             ages = self._prometheus.evaluate_range(f"time() - max(timestamp({selector}))", steps)
             if max(times) < end or any(age > MAX_SAMPLE_AGE_S for series in ages for age in series.values):
-                return Outcome(objective, UNKNOWN, f"{selector} was not scraped throughout the disruption")
-        return outcome
+                return Reading(result, len(steps), f"{selector} was not scraped throughout the disruption")
+        return Reading(result, len(steps))
 
     def _sample_times(self, selector: str) -> list[float]:
         """Return when the stalest and the freshest series of `selector` were last scraped; empty without series."""
@@ -145,6 +152,13 @@ def configured(settings: Settings, profile: Profile, cluster: Cluster) -> Object
     if prometheus is None:
         raise ObjectiveError(profile.objectives[0], "no Prometheus is configured; name one with --prometheus-url")
     return Objectives(profile.objectives, prometheus)
+
+
+def evaluate(objective: Objective, readings: Mapping[str, Reading]) -> Outcome:
+    """Compare the reading of the objective's query with its limit."""
+    reading = readings.get(objective.query, Reading(problem="the experiment ended without evaluating it"))
+    outcome = evaluate_series(objective, reading.series, reading.step_count)
+    return Outcome(objective, UNKNOWN, reading.problem) if reading.problem and outcome.verdict != FAIL else outcome
 
 
 def evaluate_series(objective: Objective, result: Sequence[Series], step_count: int) -> Outcome:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Sequence
+from functools import cache
 from itertools import pairwise
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.chaos.history.calls import Call
@@ -78,7 +80,7 @@ class Recording(Struct):
                 self.requests.append(record)
             case Status():
                 # Only the last status says what is in flight, and the lists are long while a service hangs.
-                self.statuses[-1:] = [*(msgspec.structs.replace(old, pending=[]) for old in self.statuses[-1:]), record]
+                self.statuses[-1:] = [*(replace(old, pending=[]) for old in self.statuses[-1:]), record]
             case TaskException():
                 self.exceptions.append(record)
             case _Loaded():
@@ -105,7 +107,7 @@ class Recording(Struct):
         grouped = defaultdict(list)
         for request in (*finished, *(request for request in overdue if request.duration_s > timeout_s)):
             is_late = request.duration_s > timeout_s
-            grouped[request.name].append(msgspec.structs.replace(request, error=timeout) if is_late else request)
+            grouped[request.name].append(replace(request, error=timeout) if is_late else request)
         named: dict[str, list[Request]] = defaultdict(list)
         for name, requests in sorted(grouped.items()):
             named[redact.message(name)] += requests
@@ -118,6 +120,33 @@ class Recording(Struct):
     def in_flight(self, timeout_s: float) -> list[float]:
         """Return the start of each request that has neither ended nor timed out."""
         return [start for status in self.statuses[-1:] for _, start in status.pending if status.at - start <= timeout_s]
+
+    def user_problems(self, statuses: Sequence[Status], users: int, max_blocked_s: float) -> list[str]:
+        """Return how these `statuses` show that users have failed without reporting a failed request."""
+        problems = []
+        if (stopped := max((users - status.users for status in statuses), default=0)) > 0:
+            problems.append(f"{stopped} of the users stopped")
+        if (blocked_s := max((status.blocked_s for status in statuses), default=0.0)) > max_blocked_s:
+            problems.append(f"a user waited {blocked_s:.0f} s for something other than an HTTP request")
+        exceptions = Counter(exception.description for exception in self.exceptions)
+        return problems + [f"a task raised {text} ({count} ×)" for text, count in exceptions.most_common(3)]
+
+    def redacted(self) -> Recording:
+        """Return a copy without the credentials that the names of its requests may have."""
+        public = cache(redact.message)
+        statuses = [replace(old, pending=[(public(name), at) for name, at in old.pending]) for old in self.statuses]
+        requests = [replace(request, name=public(request.name)) for request in self.requests if not request.in_on_start]
+        return replace(self, requests=requests, statuses=statuses)
+
+
+class LocustRun(Struct, frozen=True, kw_only=True):
+    """A locustfile that has ended."""
+
+    file: str
+    users: int
+    timeout_s: float
+    recording: Recording
+    early_end: str  # why it ended before it was stopped
 
 
 def is_cpu_bound(statuses: Sequence[Status]) -> bool:

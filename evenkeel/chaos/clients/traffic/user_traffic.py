@@ -1,36 +1,26 @@
-"""The user's traffic from its baseline to its verdict."""
+"""The user's traffic from its baseline to its end."""
 
 from __future__ import annotations
 
-import math
 import time
-from collections import Counter
-from collections.abc import Collection
 from itertools import dropwhile, pairwise
 from pathlib import Path
-
-from msgspec.structs import replace
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import matches_any_glob
 from evenkeel.base.profile.fields import Traffic
 from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import Locust, LocustfileError
 from evenkeel.chaos.clients.traffic.recording import (
-    MAX_SATURATED_TIME_FRACTION,
+    LocustRun,
     Recording,
     Request,
-    Status,
     is_cpu_bound,
-    saturated_fraction,
 )
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target
 
-CHECK_NAME = "locustfile"
 OTHER_NAMES = "(other requests)"  # as in loadtests/run_locustfile.py
 POLL_S = 0.2
 START_TIMEOUT_S = 60.0  # for `on_start`, in addition to the time that the spawn rate needs
@@ -50,7 +40,7 @@ class UserTraffic:
 
     def __init__(self, traffic: Traffic, fallback_host: str, limit_s: float | None) -> None:
         self._traffic = traffic
-        self._limit_s = limit_s
+        self.limit_s = limit_s
         self._locust = Locust(traffic, fallback_host)
         self._early_end = ""
         self._stopped = False
@@ -121,7 +111,9 @@ class UserTraffic:
         calls = [Call(name, each.start, each.duration_s, each.error) for name in named for each in named[name]]
         statuses = list(dropwhile(lambda status: status.users < traffic.users, recording.statuses))
         problems = [self._locust.exit_reason or recording.error]
-        problems += self._user_problems(recording, statuses, named, max_blocked_s=traffic.timeout_s)
+        problems += recording.user_problems(statuses, traffic.users, max_blocked_s=traffic.timeout_s)
+        if OTHER_NAMES in named and self._is_evaluated(OTHER_NAMES):
+            problems.append(TOO_MANY_NAMES)
         if is_cpu_bound(statuses):
             problems.append(f"Locust uses a whole core: {CPU_HINT}")
         if (silent_s := time.monotonic() - recording.until) > MAX_SAMPLE_WAIT_S:
@@ -157,9 +149,9 @@ class UserTraffic:
 
         The disruption began at `since`, and everything but the traffic had `recovered` by that time.
         """
-        if self._limit_s is None:
+        if self.limit_s is None:
             return True
-        timed_out = time.monotonic() - recovered > self._limit_s + self._traffic.timeout_s + MAX_SAMPLE_WAIT_S
+        timed_out = time.monotonic() - recovered > self.limit_s + self._traffic.timeout_s + MAX_SAMPLE_WAIT_S
         return timed_out or self._has_settled(since, recovered)
 
     def _has_settled(self, since: float, recovered: float) -> bool:
@@ -171,7 +163,7 @@ class UserTraffic:
             return False
         for requests in self._evaluated(recording).values():
             affected = outages.split(requests, since, timeout_s)[1]
-            if self._limit_s is not None and outages.failing_s(affected) > self._limit_s:
+            if self.limit_s is not None and outages.failing_s(affected) > self.limit_s:
                 continue
             if outages.is_failing(affected, recording.until, EPISODE_GAP_S):
                 return False
@@ -198,68 +190,14 @@ class UserTraffic:
         finally:
             self._locust.stop()
 
-    def evaluate(self, period: outages.Period) -> tuple[list[Target], Check]:
-        """Stop the traffic. Return the result for each request name, and a check that Locust itself kept working."""
+    def finish(self) -> LocustRun:
+        """Stop the traffic, and return all that it has recorded."""
         self.stop()
         traffic = self._traffic
-        recording = self._locust.recording()
-        targets = [
-            outages.measure(
-                name,
-                requests,
-                period,
-                max(recording.until, period.start),
-                limit_s=self._limit_s if self._is_evaluated(name) else None,
-                timeout_s=traffic.timeout_s,
-            )
-            for name, requests in recording.by_name(traffic.timeout_s).items()
-        ]
-        problems = self._problems(recording, period, targets)
-        doubted = {PASS} if problems else set()
-        saturated = saturated_fraction([status for status in recording.statuses if status.at >= period.start])
-        if saturated > MAX_SATURATED_TIME_FRACTION:
-            problems.append(f"Locust itself was the bottleneck {saturated:.0%} of the time: {CPU_HINT}")
-            doubted = {target.verdict for target in targets} - {UNKNOWN}  # its timeouts may be its own
-        targets = [
-            replace(target, verdict=UNKNOWN, reason=f"see the check {CHECK_NAME}")
-            if target.verdict in doubted
-            else target
-            for target in targets
-        ]
-        sent = sum(bucket.ok + bucket.failed for target in targets for bucket in target.timeline)
-        hosts = join_truncated(recording.hosts or ["no host"])
-        summary = f"{Path(traffic.locustfile).name}: {traffic.users} users sent {sent} requests to {hosts}"
-        return targets, Check(
-            name=CHECK_NAME, verdict=UNKNOWN if problems else PASS, message="; ".join([summary, *problems])
+        return LocustRun(
+            file=Path(traffic.locustfile).name,
+            users=traffic.users,
+            timeout_s=traffic.timeout_s,
+            recording=self._locust.recording().redacted(),
+            early_end=self._early_end,
         )
-
-    def _problems(self, recording: Recording, period: outages.Period, targets: list[Target]) -> list[str]:
-        """Return the reasons why failures may have gone unnoticed."""
-        statuses = [status for status in recording.statuses if status.at >= period.start]
-        problems = [reason] if (reason := self._early_end or recording.error) else []
-        if not statuses:
-            return problems or ["Locust reported nothing during the disruption"]
-        max_blocked_s = math.inf if self._limit_s is None else max(self._limit_s, self._traffic.timeout_s)
-        problems += self._user_problems(recording, statuses, [target.name for target in targets], max_blocked_s)
-        if self._limit_s is None:  # the fault is meant to cause an outage, but not one that outlasts it
-            problems += [
-                f"{name} still failed at the end"
-                for name, requests in self._evaluated(recording).items()
-                if outages.is_failing(requests, recording.until, outages.RESOLUTION_S)
-            ]
-        return problems
-
-    def _user_problems(
-        self, recording: Recording, statuses: list[Status], names: Collection[str], max_blocked_s: float
-    ) -> list[str]:
-        """Return how the users have failed without reporting a failed request."""
-        problems = []
-        if (stopped := max((self._traffic.users - status.users for status in statuses), default=0)) > 0:
-            problems.append(f"{stopped} of the users stopped")
-        if (blocked_s := max((status.blocked_s for status in statuses), default=0.0)) > max_blocked_s:
-            problems.append(f"a user waited {blocked_s:.0f} s for something other than an HTTP request")
-        exceptions = Counter(exception.description for exception in recording.exceptions)
-        problems += [f"a task raised {description} ({count} ×)" for description, count in exceptions.most_common(3)]
-        if OTHER_NAMES in names and self._is_evaluated(OTHER_NAMES):
-            problems.append(TOO_MANY_NAMES)
-        return problems

@@ -5,52 +5,67 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from evenkeel.base.result.reasons import ReasonCode
-from evenkeel.chaos.checks import leaders, starvation
+from evenkeel.chaos.checks import recoveries
+from evenkeel.chaos.checks.history import ClusterEvents, EdgeEvents, History, ProbePod, Probes, judging_keys
 from evenkeel.chaos.checks.record import ExperimentRecord, Stop
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients import access
-from evenkeel.chaos.clients.prober.sample import SamplesError
-from evenkeel.chaos.clients.traffic import outages
-from evenkeel.chaos.experiment.conclusion import dependencies, in_cluster, observations
-from evenkeel.chaos.experiment.conclusion.corroborate import corroborate
-from evenkeel.chaos.experiment.conclusion.probe_results import recording_problems, targets
+from evenkeel.chaos.clients.prober.outage import RESOLUTION_S
+from evenkeel.chaos.clients.prober.sample import Recording, SamplesError
+from evenkeel.chaos.experiment.conclusion import observations
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
-from evenkeel.chaos.experiment.measuring import own_traffic, services
+from evenkeel.chaos.experiment.measuring import metrics, services
+from evenkeel.chaos.experiment.measuring.clients import affected_nodes
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.preparation import needs_cluster
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
+from evenkeel.chaos.faults.observers import recovery_steps
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.result import NOT_APPLICABLE, UNKNOWN, Check, Phase, Proof, Result, parse_timestamp
-
-PHASE_ORDER = ("detected", "acted", "recovered")
+from evenkeel.chaos.result import NOT_APPLICABLE, UNKNOWN, Check, Proof, Result
 
 
 def of_block(run: ExperimentRun, *, needs_probes: bool = False) -> Conclusion:
     """Return what a finished block has shown without its clients. If it `needs_probes`, it can't pass."""
     result = _describe(run)
     if run.times.injected < NEVER:
-        result.phases = _in_order(observations.phases(run))
-    record = _record(run, result)
+        result.phases = recoveries.phases(
+            recovery_steps(run.fault.observers, run.observed), run.times.injected, run.clock
+        )
+    record = _record(run)
     return Conclusion(result, replace(record, needs_limit=needs_probes, healthy=record.healthy or run.is_nested))
 
 
-def collect(run: ExperimentRun, measurement: Measurement) -> Conclusion:
-    """Return what a finished run has measured. Call this once: what it finds missing is added to `run.problems`."""
-    result = _describe(run)
-    if run.times.injected < NEVER:
-        _add_measurements(run, measurement, result)
-        result.cpu_wait = starvation.cpu_wait_since(measurement.cpu_usage, run.times.injected)
-        if contention := starvation.contention(measurement.cpu_usage):
-            starvation.account_for(result, contention)
-        dependencies.add_outcomes(run, measurement, result)
-    result.services = services.results(run, measurement, result)
-    unmeasured = _unmeasured(run, result) if run.settings.must_survive else ()
-    return Conclusion(result, replace(_record(run, result), unmeasured=unmeasured))
-
-
-def _in_order(phases: list[Phase]) -> list[Phase]:
-    """Phases from the same poll are sorted in causal order."""
-    return sorted(phases, key=lambda phase: (phase.since_injection_s, PHASE_ORDER.index(phase.kind)))
+def collect(run: ExperimentRun, measurement: Measurement) -> History:
+    """Return the history of an injected fault. Call this once: what it finds missing is added to `run.problems`."""
+    if lapse := access.describe_lapse(run.context.rest, run.times.injected):
+        run.problems.insert(0, lapse)
+        run.cut_short = True  # a step that was not seen may have happened meanwhile
+    probes = _probes(run, measurement)
+    return History(
+        experiment=_describe(run),
+        record=replace(_record(run), checks=tuple(_live_checks(run, measurement))),
+        policy=judging_keys(run.profile),
+        limits=measurement.limits(run),
+        applications=run.context.applications,
+        hits_application=services.hits_application(run, run.victim),
+        clock=run.clock,
+        times=replace(run.times),
+        healthy_within_s=run.experiment.healthy_within_s,
+        has_rollback=run.injection.journal_entry is not None,
+        recovered=run.recovered,
+        cut_short=run.cut_short,
+        cluster=_cluster_events(run, measurement),
+        edges=EdgeEvents(
+            edges=run.victim.edges,
+            observations=measurement.edge_observations,
+            connections_reset=measurement.connections_reset,
+        ),
+        probes=probes,
+        locust=None if measurement.traffic is None else measurement.traffic.finish(),
+        services=services.results(run, measurement),
+        objectives=measurement.objective_readings,
+        metrics=metrics.read(run, probed_until=measurement.probed_until),
+    )
 
 
 def _describe(run: ExperimentRun) -> Result:
@@ -78,7 +93,6 @@ def _describe(run: ExperimentRun) -> Result:
         healed=text(run.times.rollback_finished),
         healthy=text(run.times.healthy),
         finished=text(run.clock.now()),
-        checks=list(run.checks),
         blast_radius=run.injection.blast_radius,
         hit=run.injection.hit,
     )
@@ -87,32 +101,21 @@ def _describe(run: ExperimentRun) -> Result:
     return result
 
 
-def _record(run: ExperimentRun, measured: Result) -> ExperimentRecord:
+def _record(run: ExperimentRun) -> ExperimentRecord:
     injected = run.times.injected < NEVER
     return ExperimentRecord(
         not_applicable=run.not_applicable,
         refusals=tuple(run.refusals),
         problems=tuple(run.problems),
         injected=injected,
-        proven=measured.proof.proven,
+        proven=run.times.proven < NEVER,
         healthy=run.times.healthy < NEVER,
         interrupted=run.interrupted,
         lost_access=injected and bool(access.describe_lapse(run.context.rest, run.times.injected)),
-        hit_unprobed=bool(measured.unprobed) and services.hits_application(run, run.victim),
-        starvation=measured.starvation,
         interference=tuple(run.interference),
         stop=_stop(run),
-        targets=tuple(measured.targets),
-        checks=tuple(measured.checks),
-        dependencies=tuple(measured.dependencies),
+        checks=tuple(run.checks),
     )
-
-
-def _unmeasured(run: ExperimentRun, measured: Result) -> tuple[str, ...]:
-    """Return the applications that got no request with a limit. The locustfile's requests count for the first."""
-    limited = [target for target in measured.targets if target.requests and target.budget_s is not None]
-    reached = {run.context.app if target.kind == outages.KIND else target.application for target in limited}
-    return tuple(str(app) for app in run.context.applications if str(app) not in reached)
 
 
 def _stop(run: ExperimentRun) -> Stop | None:
@@ -123,65 +126,61 @@ def _stop(run: ExperimentRun) -> Stop | None:
     return Stop(message=trigger.message, met=trigger.met, since_injection_s=since_injection_s)
 
 
-def _add_measurements(run: ExperimentRun, measurement: Measurement, result: Result) -> None:
-    """Add the phases, checks, targets and leaders to the result."""
-    if lapse := access.describe_lapse(run.context.rest, run.times.injected):
-        run.problems.insert(0, lapse)
-        run.cut_short = True  # a step that was not seen may have happened meanwhile
-    result.checks += [*observations.checks(run), *in_cluster.coverage_checks(run, measurement)]
+def _live_checks(run: ExperimentRun, measurement: Measurement) -> list[Check]:
+    """Return the checks that need the cluster, of which a history has only the outcome."""
+    observed = observations.fault_checks(run)
+    checks = [*run.checks, *(recoveries.allow_for_early_end(observed) if run.cut_short else observed)]
+    if unmatched := measurement.profile_probes.unmatched_services:
+        message = f"not sent to {', '.join(unmatched)}: --app names no workload behind it"
+        checks.append(Check(name="probes", verdict=NOT_APPLICABLE, message=message, affects_verdict=False))
+    return checks
+
+
+def _cluster_events(run: ExperimentRun, measurement: Measurement) -> ClusterEvents:
+    observer = run.observer
+    return ClusterEvents(
+        steps=recovery_steps(run.fault.observers, run.observed),
+        polls={kind: observer.poll_history(kind) for kind in observer.kinds},
+        until=observer.until,
+        elections=observer.elections if by_type(run.fault.checks, SingleLeader) else (),
+        etcd_leadership=measurement.etcd_leadership,
+        cpu_usage=measurement.cpu_usage,
+    )
+
+
+def _probes(run: ExperimentRun, measurement: Measurement) -> Probes:
+    outside = None
     try:
-        recording = measurement.active_prober.recording()
-        result.targets = [
-            *targets(run, measurement, recording, run.samples_path),
-            *in_cluster.targets(run, measurement),
-        ]
-        run.problems += recording_problems(measurement, recording)
-        _coverage(run, measurement, result)
+        outside = measurement.active_prober.recording()
+        run.problems += recording_problems(measurement, outside)
     except (OSError, SamplesError) as error:
         run.problems.append(f"not measured: {error}")
-    own_traffic.add_results(run, measurement, result)
-    result.phases = _in_order([*observations.phases(run), *_recovery_phases(run, result)])
-    result.corroboration, prometheus_checks = corroborate(run, measurement, result.targets)
-    result.checks += prometheus_checks
-    if by_type(run.fault.checks, SingleLeader):
-        result.leaders = leaders.from_leases(run.observer.elections, run.times.injected, run.clock.to_unix_time)
-        result.leaders += leaders.from_etcd(*measurement.etcd_leadership, result.corroboration.observations)
-
-
-def _coverage(run: ExperimentRun, measurement: Measurement, result: Result) -> None:
-    """Record which applications were not probed, and which of the policy's probes have no result."""
-    reached = {target.application for target in result.targets if target.requests}
-    result.unprobed = [str(app) for app in run.context.applications if str(app) not in reached]
-    measured = {target.name for target in result.targets}
-    if missing := [target.name for target in measurement.profile_probes.inside if target.name not in measured]:
-        run.problems.append(f"{', '.join(missing)}: not measured, because the fault hit the node of every client")
-    if measurement.profile_probes.unmatched_services:
-        message = (
-            f"not sent to {', '.join(measurement.profile_probes.unmatched_services)}: --app names no workload behind it"
-        )
-        result.checks.append(Check(name="probes", verdict=NOT_APPLICABLE, message=message, affects_verdict=False))
-
-
-def _recovery_phases(run: ExperimentRun, result: Result) -> list[Phase]:
-    """Return a phase for the end of each target's longest outage, if a recovery ended it."""
-    phases = []
-    for target in result.targets:
-        if not target.cut_short and target.outage_windows:
-            end = max(target.outage_windows, key=lambda window: window.duration_s).end
-            if target.partial_outage_s:
-                end = target.outage_windows[-1].end
-            if any(hole.end == end for hole in target.probe_gaps) and access.describe_lapse(
-                run.context.rest, run.times.injected
-            ):
-                continue  # nobody saw when, or whether, it recovered
-            phases.append(
-                Phase(
-                    kind="recovered",
-                    at=end,
-                    since_injection_s=round(parse_timestamp(end) - run.clock.to_unix_time(run.times.injected), 3),
-                    event="answers-again",
-                    subject=target.name,
-                    what=f"{target.name} responds again",
-                )
+    return Probes(
+        since=measurement.steady_since,
+        until=min(measurement.probed_until, run.clock.now()),
+        outside=None if outside is None else outside.public,
+        pods=[
+            ProbePod(
+                node=client.node,
+                recording=client.recording().public,
+                log_problem=client.log_problem,
+                clock_error_s=client.clock_error_s,
+                was_hit=client.node in affected_nodes(run.fault, run.victim),
             )
-    return phases
+            for client in measurement.clients
+        ],
+        required=[target.public for target in measurement.profile_probes.inside],
+        unprobed_reasons=measurement.unprobed_reasons,
+    )
+
+
+def recording_problems(measurement: Measurement, recording: Recording) -> list[str]:
+    """Return the reasons why the recording may be incomplete for all targets."""
+    if measurement.active_prober.ended_early:
+        return [f"the prober process exited before the experiment ended: {measurement.active_prober.ended_early}"]
+    if recording.suspended_s is None:
+        return ["the samples file is incomplete: its end was removed after the prober had written it"]
+    if recording.suspended_s > RESOLUTION_S:
+        slept = f"{recording.suspended_s:.1f} s"
+        return [f"this machine was suspended for {slept} during the measurement: run the experiment again"]
+    return []

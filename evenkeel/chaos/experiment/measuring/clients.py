@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import logging
+from functools import partial
 
 from evenkeel.base import progress
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
-from evenkeel.chaos.clients.prober.sample import Recording, write_recording
+from evenkeel.chaos.clients.prober.sample import Recording
 from evenkeel.chaos.clients.probes import (
     client,
     long_timeouts,
@@ -137,11 +138,7 @@ def start(run: ExperimentRun, measurement: Measurement, lasts_s: float) -> None:
     if not candidates or not targets:
         return
     client.record_removal(run.active_session.journal, context.cluster, run.id, targets, candidates[0].namespace)
-
-    def make_client(placement: placements.Placement) -> Client:
-        file = run.samples_path.with_name(f"{run.id}-{placement.name}.samples")
-        return Client(rest, run.id, placement, targets, file)
-
+    make_client = partial(Client, rest, run.id, targets=targets)
     for probe_client in startup.start_pods(context, make_client, candidates, PROBE_POD_COUNT, lasts_s):
         probe_client.start()
         measurement.clients.append(probe_client)
@@ -191,12 +188,7 @@ def latest_recordings(run: ExperimentRun, measurement: Measurement) -> list[Reco
 
 
 def read_back(measurement: Measurement, until: float) -> None:
-    """Read and save all samples up to the monotonic time `until`, including those logged during an outage of the API.
-
-    Raises:
-        OSError: A samples file can't be written.
-    """
+    """Read all samples up to the monotonic time `until`, including those logged during an outage of the API."""
     for probe_client in measurement.clients:
         slowest = max([TIMEOUT_S, *(each.timeout_s for each in probe_client.targets if each.kind != LONG_TIMEOUT)])
         probe_client.read_back(until + slowest - TIMEOUT_S)  # a probe is logged when it ends
-        write_recording(probe_client.file, probe_client.recording())

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, data_writes, single_leader
+from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, data_writes
 from evenkeel.chaos.clients.data import history, readback
 from evenkeel.chaos.clients.data.history import HistoryError
 from evenkeel.chaos.clients.data.system import DataError, display_url
@@ -16,10 +16,9 @@ from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import clients
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader, by_type, check_after_rollback
-from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.faults.fault_checks import AfterRollback, Eventually, NoOtherRestarts, by_type
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.history.observer import LEASES, STATIC_PODS
+from evenkeel.chaos.history.observer import STATIC_PODS
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import UNKNOWN, Check, checked
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -46,16 +45,6 @@ def run_final_checks(run: ExperimentRun, measurement: Measurement) -> None:
     except (OSError, SamplesError) as error:
         run.checks.append(checked(acknowledged_writes.CHECK_NAME, None, f"the recorded probes can't be read: {error}"))
         return
-    record = InjectionRecord(
-        fault=run.fault.id,
-        profile=run.profile,
-        samples=samples,
-        injected=run.times.injected,
-        injection_finished=run.times.injection_finished,
-        proven=run.times.proven,
-        rollback_started=run.times.rollback_started,
-        rollback_finished=run.times.rollback_finished,
-    )
     if namespace := run.context.cluster.confined_to:
         message = f"only namespace {namespace} was observed: not nodes, the control plane or API writes"
         run.checks.append(Check(name="cluster", verdict=UNKNOWN, message=message, affects_verdict=False))
@@ -65,7 +54,10 @@ def run_final_checks(run: ExperimentRun, measurement: Measurement) -> None:
             check_api_writes(run.context.rest, run.id, samples["api-write"], run.times, restores=restores)
         )
     try:
-        run.checks += check_after_rollback(run.fault.checks, run.context, run.victim, record)
+        for wait in by_type(run.fault.checks, Eventually):
+            run.checks += wait.evaluate(run.context, run.victim, run.profile.budget(run.fault.id, wait.objective))
+        for check in by_type(run.fault.checks, AfterRollback):
+            run.checks += check.evaluate(run.context, run.victim)
     except ClusterError as error:
         run.checks.append(checked("afterwards", None, f"could not be checked: {error}"))
 
@@ -98,20 +90,11 @@ def _check_data(writer: Writer, times: FaultTimes) -> Check:
 
 
 def _check_observations(run: ExperimentRun, measurement: Measurement) -> None:
-    """Add the checks that need only the observer, not the prober."""
+    """Read etcd's leader again, and check which control-plane pods have restarted."""
     fault = run.fault
     observer = run.observer
-    for check in by_type(fault.checks, SingleLeader):
-        times = {"injected": run.times.injected, "until": run.clock.now()}
-        run.checks.append(
-            single_leader.evaluate(
-                observer.elections, observer.poll_history(LEASES), **times, asked_to_end=check.graceful_shutdown
-            )
-        )
-        measurement.etcd_leadership = (
-            measurement.etcd_leadership[0],
-            etcd.leadership_or_none(run.context) if measurement.etcd_leadership[0] is not None else None,
-        )
+    if (before := measurement.etcd_leadership[0]) is not None:
+        measurement.etcd_leadership = (before, etcd.leadership_or_none(run.context))
     for restart_check in by_type(fault.checks, NoOtherRestarts):
         targeted = set(restart_check.expected_pods(run.victim))
         run.checks.append(

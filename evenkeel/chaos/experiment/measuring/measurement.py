@@ -2,22 +2,25 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 import msgspec
 
 from evenkeel.chaos.checks.audit_detection import ControlBaseline
-from evenkeel.chaos.checks.outage_limit import ClientLimits, ServiceClasses
+from evenkeel.chaos.checks.outage_limit import ClientLimits
 from evenkeel.chaos.clients.data.writer import Writer
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.service_requests import Choice
 from evenkeel.chaos.clients.probes.user_probes import ProfileProbes
-from evenkeel.chaos.clients.traffic.objectives import Objectives, Outcome
+from evenkeel.chaos.clients.traffic.objectives import Objectives, Reading
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context.edges import EdgeObservation
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.kube.clusters.pressure import CpuUsage
+from evenkeel.model.impact.outage_limit import ServiceNames
 
 
 class Measurement(msgspec.Struct):
@@ -26,7 +29,7 @@ class Measurement(msgspec.Struct):
     profile_probes: ProfileProbes = msgspec.field(default_factory=ProfileProbes)  # the policy's probes
     pages: Choice = msgspec.field(default_factory=Choice)  # `GET /` to the applications that have none
     is_refused: bool = False  # because nothing would measure the application
-    service_classes: ServiceClasses = {}  # read in preflight, because the fault may take the API down
+    service_names: Mapping[str, Mapping[str, ServiceNames]] = {}  # read first: the fault may take the API down
     prober: Prober | None = None
     clients: list[Client] = []  # the probe pods inside the cluster
     unprobed_reasons: list[str] = []  # what is not measured from inside, and why
@@ -38,7 +41,7 @@ class Measurement(msgspec.Struct):
     connections_reset: float = NEVER  # of a fault on edges; for a delay, when its observation ended
     probed_until: float = NEVER
 
-    objective_outcomes: list[Outcome] = []
+    objective_readings: Mapping[str, Reading] = {}
     cpu_usage: list[CpuUsage | None] = []  # read between the phases
     edge_observations: list[EdgeObservation] = []  # for each of the victim's edges, if the fault ran to its end
     control_baselines: dict[str, ControlBaseline] = {}  # by control id: its findings before the fault
@@ -55,8 +58,8 @@ class Measurement(msgspec.Struct):
 
     def limits(self, run: ExperimentRun) -> ClientLimits:
         """Return the longest outages that the probes and the locustfile's requests may have."""
-        stopped = run.fault.disruption.stopped_probes
-        return ClientLimits(run.profile, run.settings, run.fault.id, stopped, self.service_classes)
+        stopped, settings = frozenset(run.fault.disruption.stopped_probes), run.settings
+        return ClientLimits(run.fault.id, stopped, self.service_names, settings.must_survive, settings.max_outage_s)
 
     def read_cpu_usage(self, run: ExperimentRun) -> None:
         """Record the CPU counters of the machine that the nodes share, if they share one."""

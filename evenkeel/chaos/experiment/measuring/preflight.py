@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from evenkeel.chaos.checks.outage_limit import read_classes
 from evenkeel.chaos.clients.probes import client, user_probes
 from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import clients, services
+from evenkeel.chaos.experiment.measuring import clients, service_names, services
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.preparation import NotStartedError, request_failed, role_advice
 from evenkeel.chaos.safety import preflight, run_namespace
@@ -25,7 +24,7 @@ def check(run: ExperimentRun, measurement: Measurement) -> None:
     try:
         if refusals := _define_probes(run, measurement):
             raise preflight.RefusedError(refusals)
-        measurement.service_classes = read_classes(run.context, run.settings, run.profile)
+        measurement.service_names = service_names.read(run.context, run.settings, run.profile)
         traffic_preflight.check(run.settings)
     except RestError as error:
         raise request_failed(run, error) from error

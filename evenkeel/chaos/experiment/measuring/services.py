@@ -12,7 +12,7 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import SamplesError, conclusive
 from evenkeel.chaos.clients.probes import routes, served
 from evenkeel.chaos.clients.probes.served import Sent
-from evenkeel.chaos.clients.traffic import locustfile, outages
+from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
@@ -20,7 +20,6 @@ from evenkeel.chaos.experiment.steps.preparation import NotStartedError
 from evenkeel.chaos.faults.observers import probe_targets
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.result import Result
 from evenkeel.kube.clusters.cluster import ClusterError
 
 
@@ -74,20 +73,28 @@ def _is_measured_through_caller(run: ExperimentRun, measurement: Measurement) ->
     return has_caller and not routes.services_of(context.rest, context.applications[0])[0]
 
 
-def results(run: ExperimentRun, measurement: Measurement, result: Result) -> list[ServiceResult]:
+def results(run: ExperimentRun, measurement: Measurement) -> list[tuple[Application, ServiceResult]]:
     """Return what the finished block has shown about each application. Without a proven fault, none is tested."""
     sent = _sent(measurement)
-    services = [_judge(run, app, _to(app, sent)) for app in run.context.applications]
+    services = [(app, _judge(run, app, _to(app, sent))) for app in run.context.applications]
     if run.times.proven == NEVER:
-        tried = [service for service in services if service.evidence is not Evidence.TESTED]
+        tried = [(app, service) for app, service in services if service.evidence is not Evidence.TESTED]
         return tried if measurement.is_refused or measurement.clients else []
-    own = [target.name for target in result.targets if target.kind == outages.KIND and target.requests]
+    own = _locust_requests(run, measurement)
     speaks_http = any(target.protocol != "tcp" for target, _ in sent if target.application == run.context.app)
     own += ["the writes of --data"] if run.settings.data_url and not speaks_http else []
     # These clients count for the application that the user has named, but not for one that a plan has chosen.
     if own and services and (len(services) == 1 or not run.context.on):
-        services[0] = replace(services[0], evidence=Evidence.TESTED, detail=", ".join(own), suggested_policy={})
+        app, service = services[0]
+        services[0] = app, replace(service, evidence=Evidence.TESTED, detail=", ".join(own), suggested_policy={})
     return services
+
+
+def _locust_requests(run: ExperimentRun, measurement: Measurement) -> list[str]:
+    if measurement.traffic is None:
+        return []
+    calls = measurement.traffic.history(run.times.started).between(run.times.injected, run.times.rollback_finished)
+    return sorted({call.name for call in calls})
 
 
 def _judge(run: ExperimentRun, app: Application, sent: Sequence[Sent]) -> ServiceResult:

@@ -13,7 +13,7 @@ from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.history.cluster_history import History
+from evenkeel.chaos.history.cluster_history import ClusterHistory
 from evenkeel.chaos.history.follower import MAX_SETTLING_S, Follower
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, allow
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -49,7 +49,7 @@ class ObservedChange(Fault):
         apps = context.applications
         self._before = {app: context.rest.get(api_path(app), Manifest) for app in apps}
         selectors = {_key(app): context.about(app).workload().spec.selector for app in apps}
-        self._follower = Follower(context.rest, History(selectors), nodes=not context.cluster.confined_to)
+        self._follower = Follower(context.rest, ClusterHistory(selectors), nodes=not context.cluster.confined_to)
         self._follower.start()
         self._began = time.monotonic()
 

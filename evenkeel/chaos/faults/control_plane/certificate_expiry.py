@@ -14,7 +14,6 @@ from evenkeel.chaos.faults.control_plane import certificates
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
-from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.static_pods import API_SERVER
@@ -47,7 +46,7 @@ def tls_status(context: ExperimentContext, victim: Victim) -> str:
     return tls_error[0].strip() if tls_error else TLS_STATUS_TRUSTED
 
 
-def check_renewed(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_renewed(context: ExperimentContext, victim: Victim) -> list[Check]:
     """Check that clients trust the API server again, and that its certificate is valid for more than a day."""
     status = tls_status(context, victim)
     remaining_s = certificates.remaining_s(certificates.read(context.cluster, victim.node, CERTIFICATE_PATH))

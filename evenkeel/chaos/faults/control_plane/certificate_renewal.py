@@ -15,7 +15,6 @@ from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, NoOtherRestarts, SingleLeader
-from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -47,7 +46,7 @@ def serial_numbers(context: ExperimentContext, victim: Victim) -> Evidence:
     return {f"{name} of {node}": serial for node, serials in by_node.items() for name, serial in serials.items()}
 
 
-def check_none_expired(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_none_expired(context: ExperimentContext, victim: Victim) -> list[Check]:
     """Check that no certificate on the victim's nodes has expired."""
     earliest = min(_expiry(serial) for serial in serial_numbers(context, victim).values())
     return [checked("renewed", earliest > time.strftime("%Y-%m-%d"), f"the first certificate expires on {earliest}")]

@@ -12,7 +12,7 @@ from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import check_api_outage
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
-from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
+from evenkeel.chaos.faults.fault_checks import OfProbes, SingleLeader
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.static_pods import API_SERVER
@@ -41,7 +41,7 @@ class ControlPlaneDown(Fault):
         stopped_probes={"api-read", "api-write"},
     )
     timing = Timing(observe_s=(8, 8), settle_s=12)  # nothing recovers before the rollback
-    checks = (SingleLeader(), AfterRollback(check_api_outage))
+    checks = (SingleLeader(), OfProbes(check_api_outage))
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -16,7 +16,6 @@ from evenkeel.chaos.faults.etcd import member_replacement, members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
-from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
@@ -32,7 +31,7 @@ def require_two_remaining_nodes(context: ExperimentContext, victim: Victim) -> l
     return require_surviving_nodes(context.cluster_state(), victim.nodes, least=2)
 
 
-def check_all_ready(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_all_ready(context: ExperimentContext, victim: Victim) -> list[Check]:
     """Check that every running control-plane machine is a Ready node."""
     ready = sorted(node.name for node in context.nodes() if node.control_plane and node.ready)
     running = members.running_control_planes(context.cluster)

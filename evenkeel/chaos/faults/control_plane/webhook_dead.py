@@ -16,7 +16,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.control_plane import helper_webhook
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
-from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
+from evenkeel.chaos.faults.fault_checks import AuditDetects, OfProbes, Stage
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Probe
 from evenkeel.chaos.faults.requirements import Requirements
@@ -51,7 +51,7 @@ def pod_creation_targets(context: ExperimentContext) -> list[Target]:
     ]
 
 
-def check_admission(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_admission(record: InjectionRecord) -> list[Check]:
     """Check that no pod was admitted while the webhook was down, and that admission resumed soon after the rollback."""
     return [
         record.check_rejected(POD_CREATE_PROBE, propagation_s=ENDPOINT_PROPAGATION_S),
@@ -78,7 +78,7 @@ class WebhookDead(Fault):
     disruption = Disruption(stopped_probes={POD_CREATE_PROBE})
     timing = Timing(observe_s=(8, 60))
     observers = (Probe(pod_creation_targets),)
-    checks = (AuditDetects("SYS-23", Stage.BEFORE_INJECTION), AfterRollback(check_admission))
+    checks = (AuditDetects("SYS-23", Stage.BEFORE_INJECTION), OfProbes(check_admission))
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -15,7 +15,7 @@ from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, EtcdUnavailableError
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
-from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
+from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, OfProbes, Stage
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.static_pods import ETCD_MANIFEST
@@ -32,15 +32,19 @@ FILLER_VALUE_BYTES = 1000 * 1024  # etcd limits a request to 1.5 MiB by default
 PUT_TIMEOUT_S = 15.0  # every member writes the value, and they may share one disk
 
 
-def check_writes_and_alarms(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
-    """Check that writes were rejected promptly during the alarm and resumed afterwards, and that no alarm remains."""
-    remaining = ", ".join(alarms(context.cluster))
+def check_writes(record: InjectionRecord) -> list[Check]:
+    """Check that writes were rejected promptly during the alarm, and resumed afterwards."""
     return [
         record.check_rejected("api-write"),
         record.check_fast_failure(("api-write",)),
         record.check_recovery("api-write"),
-        checked("alarms-off", not remaining, f"alarms left: {remaining or 'none'}"),
     ]
+
+
+def check_alarms(context: ExperimentContext, victim: Victim) -> list[Check]:
+    """Check that no alarm remains."""
+    remaining = ", ".join(alarms(context.cluster))
+    return [checked("alarms-off", not remaining, f"alarms left: {remaining or 'none'}")]
 
 
 class EtcdFull(Fault):
@@ -61,7 +65,7 @@ class EtcdFull(Fault):
         stopped_probes={"api-write"},
     )
     timing = Timing(observe_s=(3, 15), healthy_within_s=240)
-    checks = (AuditDetects("SYS-11", Stage.IN_EFFECT), AfterRollback(check_writes_and_alarms))
+    checks = (AuditDetects("SYS-11", Stage.IN_EFFECT), OfProbes(check_writes), AfterRollback(check_alarms))
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -11,7 +11,7 @@ from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
-from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.fault_checks import OfProbes
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -23,12 +23,12 @@ MIN_MEMBERS = 3
 API_PROBES = ("api-read", "api-read-reused", "api-write")
 
 
-def check_fast_failure(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_fast_failure(record: InjectionRecord) -> list[Check]:
     """Check that API requests failed with an error instead of hanging."""
     return [record.check_fast_failure(API_PROBES)]
 
 
-def check_api_outage(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_api_outage(record: InjectionRecord) -> list[Check]:
     """Check that no API write was acknowledged during the fault, and that the API responded soon after the rollback."""
     return [record.check_rejected("api-write"), *(record.check_recovery(target) for target in API_PROBES)]
 
@@ -55,7 +55,7 @@ class EtcdQuorumLoss(Fault):
         stopped_probes={"api-read", "api-write"},
     )
     timing = Timing(observe_s=(7, 15), healthy_within_s=240, settle_s=12)
-    checks = (AfterRollback(check_fast_failure), AfterRollback(check_api_outage))
+    checks = (OfProbes(check_fast_failure), OfProbes(check_api_outage))
     persistence = Persistence(are_stopped)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -20,8 +20,7 @@ from evenkeel.chaos.faults.etcd import member_replacement, members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import check_api_outage, start_members, stop_members
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
-from evenkeel.chaos.faults.fault_checks import AfterRollback
-from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.faults.fault_checks import AfterRollback, OfProbes
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -35,7 +34,7 @@ SNAPSHOT_TIMEOUT_S = 60.0
 CACHING_COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 
 
-def check_restored(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_restored(context: ExperimentContext, victim: Victim) -> list[Check]:
     """Check that etcd has a new cluster id, which only a restore produces, and that every member votes."""
     cluster_id = members.on_any_member(context.cluster, partial(_cluster_id, context.cluster))
     voting = sorted(member.name for member in member_replacement.list_members(context.cluster) if member.is_voter)
@@ -61,7 +60,7 @@ class EtcdRestore(Fault):
         loses_writes=True,
     )
     timing = Timing(observe_s=(2, 8), healthy_within_s=300, settle_s=12)
-    checks = (AfterRollback(check_restored), AfterRollback(check_api_outage))
+    checks = (AfterRollback(check_restored), OfProbes(check_api_outage))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return all members. The UID is etcd's cluster id, and the tag is the snapshot's node and a cluster token.

@@ -19,7 +19,6 @@ from evenkeel.chaos.faults import node_files, static_pods
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, EtcdUnavailableError
 from evenkeel.chaos.faults.fault import Evidence
-from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.static_pods import API_SERVER, ETCD_MANIFEST
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -58,7 +57,7 @@ def member_id_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
     return {f"member id of etcd on {victim.node}": ", ".join(ids) or ABSENT_EVIDENCE}
 
 
-def check_replaced(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_replaced(context: ExperimentContext, victim: Victim) -> list[Check]:
     """Check that every member has started, and that a new voting member runs on the victim's node."""
     listed = list_members(context.cluster)
     all_started = all(m.name for m in listed)

@@ -11,7 +11,7 @@ from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
-from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.fault_checks import OfProbes
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
@@ -30,7 +30,7 @@ IMPAIRMENTS: Mapping[str, Netem] = {
 MIN_PACKETS_TO_EVALUATE = 20  # fewer say nothing about a percentage
 
 
-def check_errors_and_latency(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_errors_and_latency(record: InjectionRecord) -> list[Check]:
     """Check each probe target's error rate and 99th latency percentile during the fault against their limits."""
     targets = [name for name in record.samples if not name.startswith(OBSERVED_ONLY_KINDS)]
     return [check for target in targets for check in _check_target(target, record)]
@@ -72,7 +72,7 @@ class BadLink(Fault):
     disruption = node_failures.NODE_DISRUPTION
     timing = Timing(observe_s=(15, 40), healthy_within_s=60)
     observers = (Steps(node_failures.failure_steps),)
-    checks = (AfterRollback(check_errors_and_latency),)
+    checks = (OfProbes(check_errors_and_latency),)
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

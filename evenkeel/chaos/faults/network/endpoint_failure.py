@@ -15,7 +15,7 @@ from urllib.request import urlopen
 from evenkeel.base.confidentiality.redact import address
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
-from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.fault_checks import OfProbes
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.observation import Observation, Step
@@ -87,7 +87,7 @@ def readmission_steps(observation: Observation) -> list[Step]:
     ]
 
 
-def check_external_clients(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_external_clients(record: InjectionRecord) -> list[Check]:
     """Check the ejection for external clients only. In-cluster clients use the Service, which cannot eject a pod."""
     return [check_ejected(name, record) for name in record.samples if name.startswith("app")]
 
@@ -134,7 +134,7 @@ class EndpointFailure(Fault):
     )
     timing = Timing(observe_s=(20, 75))
     observers = (Poll(responding_pods_poller), Steps(readmission_steps))
-    checks = (AfterRollback(check_external_clients),)
+    checks = (OfProbes(check_external_clients),)
     persistence = Persistence(ends_by_itself=lambda context, victim: True)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

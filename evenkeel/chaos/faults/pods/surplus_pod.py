@@ -15,7 +15,6 @@ from evenkeel.chaos.context.application import STATEFUL_SET
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, During
-from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
@@ -76,7 +75,7 @@ def check_others_untouched(observation: Observation) -> list[Check]:
     return [checked("others-untouched", not lost, message)]
 
 
-def check_apply_is_idempotent(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_apply_is_idempotent(context: ExperimentContext, victim: Victim) -> list[Check]:
     """Check that applying the application's Deployment again would not change it."""
     return [check_reapply(context.rest, context.app_namespace, context.app_name)]
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence
-from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.fault_checks import Eventually
 from evenkeel.chaos.faults.network.partition import link_evidence, link_up_rollback
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.systems import leader_node_failure, stateful
@@ -35,7 +35,7 @@ class LeaderCutOff(Fault):
     disruption = leader_node_failure.DISRUPTION
     timing = stateful.TIMING
     observers = leader_node_failure.OBSERVERS
-    checks = (AfterRollback(leader_node_failure.check_members_rejoin), *stateful.CHECKS)
+    checks = (Eventually(leader_node_failure.check_members_rejoin, "return"), *stateful.CHECKS)
     persistence = Persistence(lambda context, victim: not context.cluster.link_is_up(victim.node))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -12,7 +12,6 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence
-from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.systems import stateful
 from evenkeel.chaos.faults.victim import Victim
@@ -35,14 +34,13 @@ def leader_node_changed(victim: Victim, before: Evidence, after: Evidence) -> bo
     return bool(old_leader == victim.name and node_before != node_after)
 
 
-def check_members_rejoin(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_members_rejoin(context: ExperimentContext, victim: Victim, limit_s: float) -> list[Check]:
     """Check that all members are Ready within the policy's limit `return`, counted from when the cluster is healthy.
 
     Raises:
         RestError: The pods could not be listed.
     """
     system = stateful.target_system(context)
-    limit_s = record.limit("return")
     for _ in attempts(limit_s, every_s=0.5):
         pods = system.pods()
         ready, members = sum(pod.ready for pod in pods), max(len(pods), victim.system_size)

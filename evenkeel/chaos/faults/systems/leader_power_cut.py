@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.fault import Evidence, Fault
-from evenkeel.chaos.faults.fault_checks import AfterRollback
+from evenkeel.chaos.faults.fault_checks import Eventually
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.systems import leader_node_failure, stateful
 from evenkeel.chaos.faults.victim import Victim
@@ -31,7 +31,7 @@ class LeaderPowerCut(Fault):
     disruption = leader_node_failure.DISRUPTION
     timing = stateful.TIMING
     observers = leader_node_failure.OBSERVERS
-    checks = (AfterRollback(leader_node_failure.check_members_rejoin), *stateful.CHECKS)
+    checks = (Eventually(leader_node_failure.check_members_rejoin, "return"), *stateful.CHECKS)
     persistence = node_failures.POWERED_OFF
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -17,8 +17,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.labelled_system import LabelledSystem, NoLeaderError
 from evenkeel.chaos.faults import pod_deletion, replacements
 from evenkeel.chaos.faults.fault import Evidence, Timing
-from evenkeel.chaos.faults.fault_checks import AfterRollback
-from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.faults.fault_checks import Eventually
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.observers import Poll, Probe, Write
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -140,7 +139,7 @@ def require_majority(context: ExperimentContext, victim: Victim) -> list[Refusal
     return refusals
 
 
-def check_one_labelled_leader(context: ExperimentContext, victim: Victim, record: InjectionRecord) -> list[Check]:
+def check_one_labelled_leader(context: ExperimentContext, victim: Victim, limit_s: float) -> list[Check]:
     """Check that a labelled system has all its members and exactly one leader again, within the limit `return`.
 
     Raises:
@@ -149,7 +148,6 @@ def check_one_labelled_leader(context: ExperimentContext, victim: Victim, record
     if victim.target != labelled_system.TARGET:
         return []
     system = _labelled(context)
-    limit_s = record.limit("return")
     for _ in attempts(limit_s, every_s=0.5):
         leaders = [pod.name for pod in system.labelled_pods(context.rest)]
         ready = sum(pod.ready for pod in target_system(context).pods())
@@ -201,7 +199,7 @@ def write_check_url(context: ExperimentContext) -> str:
 
 
 OBSERVERS = (Poll(leader_poller), Poll(member_poller), Probe(client_targets), Write(write_check_url))
-CHECKS = (AfterRollback(check_one_labelled_leader),)
+CHECKS = (Eventually(check_one_labelled_leader, "return"),)
 
 
 def leader_evidence(context: ExperimentContext) -> Evidence:

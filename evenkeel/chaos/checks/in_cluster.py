@@ -6,26 +6,24 @@ from collections.abc import Sequence
 
 import msgspec
 
-from evenkeel.chaos.experiment.conclusion import probe_results
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring.clients import affected_nodes
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.base.profile import Profile
+from evenkeel.chaos.checks import probe_results
+from evenkeel.chaos.checks.history import History, Probes
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
 
 CHECK_NAME = "clients-inside"
 
 
-def targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
+def targets(history: History, policy: Profile) -> list[Target]:
     """Return the worst result for each target among all clients.
 
     Clients on a node that the fault affected are ignored: their own isolation is not an outage of the service.
     """
-    affected = affected_nodes(run.fault, run.victim)
     by_name: dict[str, list[Target]] = {}
-    for client in measurement.clients:
-        if client.node in affected:
+    for client in history.probes.pods:
+        if client.was_hit:
             continue
-        for target in probe_results.targets(run, measurement, client.recording(), client.file):
+        for target in probe_results.targets(history, policy, client.recording):
             by_name.setdefault(target.name, []).append(mark_incomplete(target, client.node, client.log_problem))
     return [worst_result(results) for results in by_name.values()]
 
@@ -48,26 +46,21 @@ def worst_result(results: Sequence[Target]) -> Target:
     return max(alarming or results, key=lambda target: (order.index(target.verdict), target.affected_s, target.failed))
 
 
-def coverage_checks(run: ExperimentRun, measurement: Measurement) -> list[Check]:
+def coverage_checks(probes: Probes) -> list[Check]:
     """Return an informational check with each client's node, clock error and log status.
 
     It does not affect the verdict, because a target that was not measured is already `unknown`.
     """
-    if not measurement.clients and not measurement.unprobed_reasons:
+    if not probes.pods and not probes.unprobed_reasons:
         return []
-    affected = affected_nodes(run.fault, run.victim)
     details = [
         f"on {client.node}, "
-        + (
-            "which the fault hit: ignored"
-            if client.node in affected
-            else client.log_problem or "all that it wrote was read"
-        )
+        + ("which the fault hit: ignored" if client.was_hit else client.log_problem or "all that it wrote was read")
         + f", its clock known to {client.clock_error_s * 1000:.0f} ms"
-        for client in measurement.clients
+        for client in probes.pods
     ]
-    complete = not measurement.unprobed_reasons and any(
-        not client.log_problem and client.node not in affected for client in measurement.clients
+    complete = not probes.unprobed_reasons and any(
+        not client.log_problem and not client.was_hit for client in probes.pods
     )
-    message = "; ".join([*measurement.unprobed_reasons, *details])
+    message = "; ".join([*probes.unprobed_reasons, *details])
     return [Check(name=CHECK_NAME, verdict=PASS if complete else UNKNOWN, message=message, affects_verdict=False)]

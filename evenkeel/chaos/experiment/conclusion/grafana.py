@@ -11,6 +11,7 @@ from __future__ import annotations
 from typing import Any
 
 from evenkeel.base.profile.fields import MonitoringServer
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.result import NOT_APPLICABLE, PASS, Check, Result, parse_timestamp
 from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.client import connect
@@ -18,6 +19,12 @@ from evenkeel.kube.prometheus.config_check import GRAFANA_TOKEN_VARIABLE
 
 TIMEOUT_S = 3.0
 CHECK_NAME = "grafana-annotation"
+
+
+def annotate_run(run: ExperimentRun, result: Result) -> Check | None:
+    """Call `annotate` with the run's Grafana, if it has one."""
+    config = run.profile.grafana.with_url(run.settings.grafana_url)
+    return annotate(config, result, run.context.cluster) if config.url else None
 
 
 def annotate(config: MonitoringServer, result: Result, cluster: ClusterAccess | None = None) -> Check | None:

@@ -6,17 +6,16 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from evenkeel.base.profile import matches_any_glob
+from evenkeel.base.profile import Profile, matches_any_glob
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery, Response
 from evenkeel.base.result.matrix import Strength
 from evenkeel.chaos.checks import caller_behavior
 from evenkeel.chaos.checks.caller_behavior import Periods, Series
+from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT
-from evenkeel.chaos.clients.prober.sample import Recording, SamplesError, conclusive
+from evenkeel.chaos.clients.prober.sample import Recording, conclusive
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.network.edge_filters import evidence_name
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target
@@ -35,29 +34,23 @@ RECOVERY_TEXTS = {
 }
 
 
-def add_outcomes(run: ExperimentRun, measurement: Measurement, result: Result) -> None:
+def add_outcomes(history: History, policy: Profile, result: Result) -> None:
     """Add the outcome and the check of each edge to the result, if the fault was one on edges."""
-    edges = run.victim.edges
+    edges = history.edges.edges
     if not edges:
         return
-    recordings = [client.recording() for client in measurement.clients]
-    try:
-        recordings.append(measurement.active_prober.recording())
-    except (OSError, SamplesError):  # the verdict says so; a part of the probes must not stand for all
-        recordings = []
-    observations = measurement.edge_observations or [
-        EdgeObservation(hit_packets=run.injection.after.get(evidence_name(edge), 0)) for edge in edges
+    outside = history.probes.outside
+    # A part of the probes must not stand for all.
+    recordings = [] if outside is None else [*(pod.recording for pod in history.probes.pods), outside]
+    observations = history.edges.observations or [
+        EdgeObservation(hit_packets=history.experiment.proof.after.get(evidence_name(edge), 0)) for edge in edges
     ]
     hit = [edge for edge, observation in zip(edges, observations, strict=True) if observation.hit_packets]
     disturbed = [
-        target
-        for target in outages.disturbed(result)
-        if not matches_any_glob(target.name, run.profile.traffic.observe_only)
+        target for target in outages.disturbed(result) if not matches_any_glob(target.name, policy.traffic.observe_only)
     ]
     for edge, observation in zip(edges, observations, strict=True):
-        outcome = _outcome(
-            run, measurement, edge, observation, _series(recordings, edge), starved=bool(result.starvation)
-        )
+        outcome = _outcome(history, edge, observation, _series(recordings, edge), starved=bool(result.starvation))
         if disturbed and outcome.response.strength is Strength.SOFT:
             outcome = _contradicted(outcome, disturbed, is_only_cause=len(hit) == 1 and not result.starvation)
         failed = outcome.response is Response.HANGS or outcome.recovers is Recovery.NO
@@ -103,15 +96,9 @@ def _series(recordings: Sequence[Recording], edge: ResolvedEdge) -> list[Series]
 
 
 def _outcome(
-    run: ExperimentRun,
-    measurement: Measurement,
-    edge: ResolvedEdge,
-    observation: EdgeObservation,
-    series: Sequence[Series],
-    *,
-    starved: bool,
+    history: History, edge: ResolvedEdge, observation: EdgeObservation, series: Sequence[Series], *, starved: bool
 ) -> DependencyOutcome:
-    lasted = run.times.injection_finished < NEVER and not run.cut_short
+    lasted = history.times.injection_finished < NEVER and not history.cut_short
     outcome = DependencyOutcome(
         caller=str(edge.caller),
         dependency=str(edge.dependency),
@@ -126,20 +113,20 @@ def _outcome(
     if not observation.hit_packets:
         return outcome
     periods = Periods(
-        baseline=measurement.steady_since,
-        injected=run.times.injected,
-        in_place=run.times.injection_finished,
-        released=measurement.connections_reset,
-        ended=run.times.rollback_started,
+        baseline=history.probes.since,
+        injected=history.times.injected,
+        in_place=history.times.injection_finished,
+        released=history.edges.connections_reset,
+        ended=history.times.rollback_started,
     )
     response, evidence = caller_behavior.response(series, periods, starved=starved)
-    unsent = {probe.name for probe in measurement.profile_probes.inside if probe.application == outcome.caller}
+    unsent = {probe.name for probe in history.probes.required if probe.application == outcome.caller}
     unsent -= {each.target.name for each in series}
-    doubt = next(iter(run.problems), "" if lasted and measurement.edge_observations else ENDED_EARLY)
+    doubt = next(iter(history.record.problems), "" if lasted and history.edges.observations else ENDED_EARLY)
     if response.strength is Strength.SOFT and (doubt or unsent):
         response = Response.UNKNOWN
         evidence = f"no request failed, but {doubt or 'not every probe was sent'}"
-    recovers, detail = _recovery(run, measurement, observation, series, response)
+    recovers, detail = _recovery(history, observation, series, response)
     remedies = [SET_TIMEOUT] if response is Response.HANGS else []
     if recovers is Recovery.NO:
         caller = edge.caller
@@ -150,21 +137,17 @@ def _outcome(
 
 
 def _recovery(
-    run: ExperimentRun,
-    measurement: Measurement,
-    observation: EdgeObservation,
-    series: Sequence[Series],
-    response: Response,
+    history: History, observation: EdgeObservation, series: Sequence[Series], response: Response
 ) -> tuple[Recovery, str]:
     """Return the recovery and its evidence. Probes that succeed count only if the connections were really broken."""
     waited = (
-        measurement.probed_until - run.times.rollback_finished >= run.experiment.healthy_within_s
-        and run.times.healthy == NEVER
+        history.probes.until - history.times.rollback_finished >= history.healthy_within_s
+        and history.times.healthy == NEVER
     )
-    recovers, detail = caller_behavior.recovery(series, run.times.rollback_finished, waited=waited)
+    recovers, detail = caller_behavior.recovery(series, history.times.rollback_finished, waited=waited)
     if recovers is not Recovery.YES:
         return recovers, detail
-    if not measurement.edge_observations:
+    if not history.edges.observations:
         return Recovery.UNKNOWN, "its connections were not reset"
     if observation.surviving_connections:
         return Recovery.UNKNOWN, "a connection survived, because the node's kernel lacks CONFIG_INET_DIAG_DESTROY"

@@ -1,36 +1,28 @@
-"""The period of an experiment for which Prometheus is queried."""
+"""The series that were read from Prometheus after a fault."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 import msgspec
 
+from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.result import PrometheusObservation, Verdict
-from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.kube.prometheus.series import Series
 
 RECENT_SCRAPES = 3  # a sample from one of this many latest scrapes counts as current
-QUERY_BEFORE_BASELINE_S = 10.0  # queried before the baseline, so that every counter has an initial value
 
 
 class QueryPeriod(msgspec.Struct, frozen=True, kw_only=True):
     """The times of one experiment run, as Unix seconds on the clock of Prometheus."""
 
-    prometheus: Prometheus
     injected: float
     healthy: float | None  # None if the cluster did not become healthy
     now: float
-    baseline_start: float
+    start: float  # some scrapes before the injection
     probed_until: float  # the application has hardly any requests but those of the prober
     up_series: Sequence[Series] = ()  # the `up` series of every scrape target
     clock_error_s: float
-    namespace: str
-    app: str
-
-    def samples(self, selector: str) -> list[Series]:
-        """Return the raw samples from shortly before the baseline until now. Raises `PrometheusError` on failure."""
-        return self.prometheus.samples(selector, self.now, self.now - self.baseline_start + QUERY_BEFORE_BASELINE_S)
 
     def recent_since(self, interval_s: float) -> float:
         """Return the time after which a sample counts as current. This allows for late scrapes on a busy machine."""
@@ -68,3 +60,44 @@ class QueryPeriod(msgspec.Struct, frozen=True, kw_only=True):
             first_failure_s=None if lost is None else self.since(lost),
             recovered_s=None if back is None else self.since(back),
         )
+
+
+class ReadyPods(msgspec.Struct, frozen=True, kw_only=True):
+    """What Prometheus has on the Ready pods of one workload. Without `series`, it has nothing."""
+
+    app: Application
+    replicas: int  # that it should have after the fault, according to the API
+    query: str
+    series: Sequence[Series]
+    counts_probes: bool  # the series count successful readiness probes, instead of pods
+
+
+class ErrorCounts(msgspec.Struct, frozen=True, kw_only=True):
+    """The counters of an error ratio."""
+
+    interval_s: float  # between two scrapes
+    failed: Sequence[Series]
+    has_labels: bool = True  # any series has the labels by which failures are selected
+    total: float  # the requests since the injection
+    window_s: float
+    recent_total: float  # the requests in the last `window_s`
+
+
+class Metrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
+    """The series that show a recovery."""
+
+    source: str  # the server's address
+    period: QueryPeriod
+    only_pods: bool  # the fault has hit nothing else
+    workloads: Sequence[ReadyPods]
+    errors: Mapping[str, ErrorCounts | None]  # by the query of the ratio; None: it is not exported
+    etcd_leaders: Sequence[Series]
+
+
+class NoMetrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
+    """Why Prometheus has not been of use."""
+
+    source: str
+    reason: str
+    responded: bool
+    named_by_user: bool

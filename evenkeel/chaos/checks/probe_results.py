@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from http import HTTPStatus
-from pathlib import Path
 
 from msgspec.structs import replace
 
+from evenkeel.base.profile import Profile
+from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.outages import PartialOutage, exceeds, longest_partial_outage
 from evenkeel.chaos.clients.prober import config
@@ -24,8 +25,6 @@ from evenkeel.chaos.clients.prober.outage import (
 )
 from evenkeel.chaos.clients.prober.sample import Recording, Sample, conclusive
 from evenkeel.chaos.clients.probes.served import Sent
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, ProbeGap, Target, Verdict, Window
@@ -36,25 +35,12 @@ ONGOING_OUTAGE_TOLERANCE_S = (
 )
 
 
-def recording_problems(measurement: Measurement, recording: Recording) -> list[str]:
-    """Return the reasons why the recording may be incomplete for all targets."""
-    if measurement.active_prober.ended_early:
-        return [f"the prober process exited before the experiment ended: {measurement.active_prober.ended_early}"]
-    if recording.suspended_s is None:
-        return ["the samples file is incomplete: its end was removed after the prober had written it"]
-    if recording.suspended_s > RESOLUTION_S:
-        slept = f"{recording.suspended_s:.1f} s"
-        return [f"this machine was suspended for {slept} during the measurement: run the experiment again"]
-    return []
-
-
-def targets(run: ExperimentRun, measurement: Measurement, recording: Recording, file: Path) -> list[Target]:
+def targets(history: History, policy: Profile, recording: Recording) -> list[Target]:
     """Return the result for each target, from the start of the baseline until the prober was stopped.
 
-    `file` is where the samples are stored. Failures do not count while the reference target may have been unavailable.
+    Failures do not count while the reference target may have been unavailable.
     """
-    since = measurement.steady_since
-    until = min(measurement.probed_until, run.clock.now())
+    since, until = history.probes.since, history.probes.until
     samples = {name: [s for s in series if s.scheduled > since] for name, series in recording.samples.items()}
     prober_stalls = find_stalls(samples.values())
 
@@ -85,40 +71,33 @@ def targets(run: ExperimentRun, measurement: Measurement, recording: Recording, 
             since=since,
             until=until,
         )
-        results.append(_target(run, measurement, file, target, samples[target.name], measured))
+        results.append(_target(history, policy, target, samples[target.name], measured))
     return results
 
 
 def _target(
-    run: ExperimentRun,
-    measurement: Measurement,
-    file: Path,
-    target: config.Target,
-    samples: Sequence[Sample],
-    measured: Outage,
+    history: History, policy: Profile, target: config.Target, samples: Sequence[Sample], measured: Outage
 ) -> Target:
-    is_overridden = run.settings.max_outage_s is not None and target.application in measurement.service_classes
+    limits, times = history.limits, history.times
+    is_overridden = limits.max_outage_s is not None and target.application in limits.services
     evaluated = evaluate_outage(
         target,
         measured,
-        measurement.limits(run).of_probe(target),
-        run.clock.format_timestamp,
-        stops=target.kind in run.fault.disruption.stopped_probes,
-        cut_short=_cut_short(run, target, samples, measured),
-        share_is_limited=not is_overridden and "failed-percent" in run.profile.budgets.get(run.fault.id, {}),
+        limits.of_probe(policy, target),
+        history.clock.format_timestamp,
+        stops=target.kind in limits.stopped,
+        cut_short=_cut_short(history, target, samples, measured),
+        share_is_limited=not is_overridden and "failed-percent" in policy.budgets.get(limits.fault, {}),
     )
     return replace(
         evaluated,
         functional=Sent(target, samples).is_served,
         latency=Latency(
-            before=latency_quantiles(s for s in samples if s.scheduled < run.times.injected),
-            during=latency_quantiles(
-                s for s in samples if run.times.injected <= s.scheduled < run.times.rollback_finished
-            ),
-            after=latency_quantiles(s for s in samples if s.scheduled >= run.times.rollback_finished),
+            before=latency_quantiles(s for s in samples if s.scheduled < times.injected),
+            during=latency_quantiles(s for s in samples if times.injected <= s.scheduled < times.rollback_finished),
+            after=latency_quantiles(s for s in samples if s.scheduled >= times.rollback_finished),
         ),
-        samples=file.name if run.settings.run_directory else None,
-        timeline=timeline(conclusive(samples), run.times.injected),
+        timeline=timeline(conclusive(samples), times.injected),
     )
 
 
@@ -187,26 +166,26 @@ def evaluate_outage(
     )
 
 
-def _cut_short(run: ExperimentRun, target: config.Target, samples: Sequence[Sample], measured: Outage) -> bool:
+def _cut_short(history: History, target: config.Target, samples: Sequence[Sample], measured: Outage) -> bool:
     """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery."""
+    times = history.times
     if not measured.windows:
         return False
-    if run.times.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_OUTAGE_TOLERANCE_S:
+    if times.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_OUTAGE_TOLERANCE_S:
         return True
     latest = conclusive(samples)[-SUCCESS_THRESHOLD:]
     if not any(sample.ok for sample in latest):
         return True
-    if run.injection.journal_entry is None:
-        return False  # nothing was rolled back
-    if run.recovered and target.kind not in run.fault.disruption.stopped_probes:
+    if not history.has_rollback:
+        return False
+    if history.recovered and target.kind not in history.limits.stopped:
         # The recovery may have been concluded from probes that had not all arrived.
         return any(
-            window.start + ONGOING_OUTAGE_TOLERANCE_S <= run.times.rollback_started < window.end
+            window.start + ONGOING_OUTAGE_TOLERANCE_S <= times.rollback_started < window.end
             for window in measured.windows
         )
     return any(
-        window.start <= run.times.rollback_started <= window.end + ONGOING_OUTAGE_TOLERANCE_S
-        for window in measured.windows
+        window.start <= times.rollback_started <= window.end + ONGOING_OUTAGE_TOLERANCE_S for window in measured.windows
     )
 
 

@@ -1,0 +1,128 @@
+"""Compares an experiment with what Prometheus recorded during it. Outages are still measured by the prober."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import ErrorRatio
+from evenkeel.base.result.model import RECOVERY_CHECK
+from evenkeel.chaos.checks.corroboration import errors, recovered
+from evenkeel.chaos.history.metrics import Metrics, NoMetrics
+from evenkeel.chaos.result import (
+    FAIL,
+    NOT_APPLICABLE,
+    PASS,
+    UNKNOWN,
+    Check,
+    Corroboration,
+    PrometheusObservation,
+    Target,
+)
+
+AGREEMENT_CHECK = "prometheus-agrees"
+
+
+def corroborate(
+    metrics: Metrics | NoMetrics | None, rules: Sequence[ErrorRatio], measured: Sequence[Target]
+) -> tuple[Corroboration, list[Check]]:
+    """Return what Prometheus recorded, and the checks on it. `metrics` is None if there is no Prometheus.
+
+    If it could not be queried, the check is `unknown`. That counts for the verdict if the user named this Prometheus.
+    """
+    if metrics is None:
+        return Corroboration(reason="no Prometheus is known; name one with --prometheus-url"), []
+    if isinstance(metrics, NoMetrics):
+        check = Check(
+            name=RECOVERY_CHECK,
+            verdict=NOT_APPLICABLE if metrics.responded else UNKNOWN,
+            message=f"not corroborated: {metrics.reason}",
+            affects_verdict=metrics.named_by_user and not metrics.responded,
+        )
+        return Corroboration(source=metrics.source, reason=metrics.reason), [check]
+    period, statements = metrics.period, observations(metrics, rules)
+    kinds = {errors.name(rule): rule.target for rule in rules}
+    healthy_s = None if period.healthy is None else period.since(period.healthy)
+    checks = [recovery(statements, only_pods=metrics.only_pods), agreement(statements, kinds, measured, healthy_s)]
+    return Corroboration(source=metrics.source, observations=statements), checks
+
+
+def observations(metrics: Metrics, rules: Sequence[ErrorRatio]) -> list[PrometheusObservation]:
+    """Return what the series show about scrape targets, Ready pods, error ratios and etcd's leader."""
+    period, apps = metrics.period, [workload.app for workload in metrics.workloads]
+    readiness = [recovered.readiness(period, workload) for workload in metrics.workloads]
+    if len(apps) > 1:
+        readiness = [replace(seen, name=f"{seen.name} of {app}") for seen, app in zip(readiness, apps, strict=True)]
+    return [
+        recovered.targets(period, only_pods_of=apps if metrics.only_pods else ()),
+        *readiness,
+        *(errors.statement(metrics, rule) for rule in rules),
+        recovered.etcd_leader(period, metrics.etcd_leaders),
+    ]
+
+
+def recovery(statements: Sequence[PrometheusObservation], *, only_pods: bool = False) -> Check:
+    """Check that Prometheus also shows a full recovery. If a fault hit `only_pods`, it must show them Ready."""
+    if failed := [statement for statement in statements if statement.verdict == FAIL]:
+        return Check(name=RECOVERY_CHECK, verdict=FAIL, message=_describe(failed))
+    passed = [statement.name for statement in statements if statement.verdict == PASS]
+    required = [seen for seen in statements if only_pods and seen.name.startswith(recovered.READINESS_STATEMENT)]
+    missing = [statement for statement in required if statement.verdict != PASS]
+    if passed and not missing:
+        return Check(name=RECOVERY_CHECK, verdict=PASS, message=f"back as before: {', '.join(passed)}")
+    message = _describe(missing or statements)
+    return Check(name=RECOVERY_CHECK, verdict=NOT_APPLICABLE, message=message, affects_verdict=False)
+
+
+def _describe(statements: Sequence[PrometheusObservation]) -> str:
+    return "; ".join(f"{statement.name}: {statement.message}" for statement in statements)
+
+
+def agreement(
+    statements: Sequence[PrometheusObservation],
+    kinds: Mapping[str, str],
+    targets: Sequence[Target],
+    healthy_s: float | None,
+) -> Check:
+    """Return an informational check on whether Prometheus and the prober agree. The prober decides the verdict.
+
+    `kinds` maps the name of a statement to the kind of target whose requests it counts. `healthy_s` is the seconds from
+    the injection until the cluster was healthy.
+    """
+    compared = 0
+    disagreements = []
+    for statement in statements:
+        if statement.resolution_s is None:
+            continue
+        probed = [target for target in targets if target.kind == kinds.get(statement.name)]
+        if probed:
+            compared += 1
+            failed = sum(target.failed for target in probed)
+            sent = sum(target.requests for target in probed)
+            worst = max(probed, key=lambda target: target.longest_outage_s)
+            missed = (
+                worst.longest_outage_s - worst.error_bar_s > statement.resolution_s
+                and statement.first_failure_s is None
+            )
+            if missed or (statement.first_failure_s is not None and not failed):
+                disagreements.append(
+                    f"{statement.name}: {failed} of {sent} probes failed, longest outage "
+                    f"{worst.longest_outage_s:.2f} s ± {worst.error_bar_s:.2f}; Prometheus: {statement.message}"
+                )
+        elif statement.recovered_s is not None and healthy_s is not None and statement.name not in kinds:
+            compared += 1
+            if statement.recovered_s - statement.resolution_s > healthy_s:
+                disagreements.append(
+                    f"{statement.name}: the cluster's API showed everything healthy at {healthy_s:+.1f} s, "
+                    f"Prometheus at {statement.recovered_s:+.1f} s ± {statement.resolution_s:.1f}"
+                )
+    verdict = UNKNOWN
+    message = "; ".join(disagreements)
+    if not compared:
+        verdict = NOT_APPLICABLE
+        message = "Prometheus and the probes measured nothing in common"
+    elif not disagreements:
+        verdict = PASS
+        message = f"Prometheus and the probes agree on all {compared} they both measured"
+    return Check(name=AGREEMENT_CHECK, verdict=verdict, message=message, affects_verdict=False)

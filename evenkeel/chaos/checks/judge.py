@@ -1,0 +1,175 @@
+"""Judges an experiment by a policy. This reads no clock, cluster or Prometheus, so it can be repeated later.
+
+history + policy → outages and checks → allowance for a starved machine → record → `verdict.decide`
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.chaos.checks import (
+    dependencies,
+    in_cluster,
+    leaders,
+    locust_requests,
+    probe_results,
+    recoveries,
+    single_leader,
+    starvation,
+)
+from evenkeel.chaos.checks.corroboration import errors
+from evenkeel.chaos.checks.corroboration.corroborate import corroborate
+from evenkeel.chaos.checks.history import History
+from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.clients.traffic import objectives, outages
+from evenkeel.chaos.faults.catalogue import all_faults
+from evenkeel.chaos.faults.fault_checks import Eventually, FaultCheck, OfProbes, SingleLeader, by_type
+from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.history.metrics import Metrics
+from evenkeel.chaos.history.observer import LEASES
+from evenkeel.chaos.result import Check, Result, Target, parse_timestamp
+
+
+def judge(history: History, policy: Profile) -> Conclusion:
+    """Return the measurements of an experiment, and the record that decides its verdict."""
+    result = _measure(history, policy)
+    record = replace(
+        history.record,
+        problems=(*history.record.problems, *_unsent_probes(history, result), *_unrecorded(history, policy)),
+        hit_unprobed=history.hits_application and bool(result.unprobed),
+        unmeasured=_unmeasured(history, result) if history.limits.must_survive else (),
+        starvation=result.starvation,
+        targets=tuple(result.targets),
+        checks=tuple(result.checks),
+        dependencies=tuple(result.dependencies),
+    )
+    return Conclusion(result, record)
+
+
+def _measure(history: History, policy: Profile) -> Result:
+    cluster, injected = history.cluster, history.times.injected
+    requests, locust_checks = _locust(history, policy)
+    targets = [*_probes(history, policy), *requests]
+    reached = {target.application for target in targets if target.requests}
+    corroboration, prometheus_checks = corroborate(history.metrics, policy.corroboration.errors, targets)
+    result = replace(
+        history.experiment,
+        targets=targets,
+        unprobed=[str(app) for app in history.applications if str(app) not in reached],
+        checks=[
+            *history.record.checks,
+            *_fault_checks(history, policy),
+            *recoveries.checks(history, policy),
+            *in_cluster.coverage_checks(history.probes),
+            *locust_checks,
+            *_objectives(history, policy),
+            *prometheus_checks,
+        ],
+        phases=recoveries.phases([*cluster.steps, *_ends_of_outages(history, targets)], injected, history.clock),
+        corroboration=corroboration,
+        leaders=[
+            *leaders.from_leases(cluster.elections, injected, history.clock.to_unix_time),
+            *leaders.from_etcd(*cluster.etcd_leadership, corroboration.observations),
+        ],
+        cpu_wait=starvation.cpu_wait_since(cluster.cpu_usage, injected),
+        services=[
+            replace(service, accepted=policy.accepts_untested(service.name, f"{app.namespace}/{app.name}"))
+            for app, service in history.services
+        ],
+        dependencies=[],
+    )
+    if contention := starvation.contention(cluster.cpu_usage):
+        starvation.account_for(result, contention)
+    dependencies.add_outcomes(history, policy, result)
+    return result
+
+
+def _probes(history: History, policy: Profile) -> list[Target]:
+    if history.probes.outside is None:
+        return []
+    return [*probe_results.targets(history, policy, history.probes.outside), *in_cluster.targets(history, policy)]
+
+
+def _locust(history: History, policy: Profile) -> tuple[list[Target], list[Check]]:
+    if history.locust is None:
+        return [], []
+    period = outages.Period(
+        start=history.times.injected,
+        end=history.times.rollback_finished,
+        rollback=history.times.rollback_started if history.has_rollback else None,
+        format_timestamp=history.clock.format_timestamp,
+    )
+    limit_s = history.limits.of_traffic(policy, history.applications[0]).seconds
+    targets, check = locust_requests.evaluate(history.locust, period, limit_s, policy.traffic.observe_only)
+    return targets, [check]
+
+
+def _objectives(history: History, policy: Profile) -> Iterator[Check]:
+    for objective in policy.objectives:
+        outcome = objectives.evaluate(objective, history.objectives)
+        yield Check(
+            name=objectives.CHECK_NAME, subject=objective.name, verdict=outcome.verdict, message=outcome.message
+        )
+
+
+def _declared_checks(history: History) -> Sequence[FaultCheck]:
+    fault = all_faults().get(history.experiment.fault)
+    return () if fault is None else fault.checks  # a user's own file has none that read a history
+
+
+def _fault_checks(history: History, policy: Profile) -> Iterator[Check]:
+    cluster, times, outside = history.cluster, history.times, history.probes.outside
+    for check in _declared_checks(history):
+        if isinstance(check, SingleLeader):
+            yield single_leader.evaluate(
+                cluster.elections,
+                cluster.polls_of(LEASES),
+                injected=times.injected,
+                until=min(cluster.until, history.probes.until),
+                asked_to_end=check.graceful_shutdown,
+            )
+        elif isinstance(check, OfProbes) and outside is not None:
+            yield from check.evaluate(InjectionRecord.of(history.experiment.fault, policy, outside.samples, times))
+
+
+def _ends_of_outages(history: History, targets: Sequence[Target]) -> Iterator[Step]:
+    """Yield the end of each target's longest outage, if a recovery ended it."""
+    for target in targets:
+        if target.cut_short or not target.outage_windows:
+            continue
+        longest = max(target.outage_windows, key=lambda window: window.duration_s)
+        end = (target.outage_windows[-1] if target.partial_outage_s else longest).end
+        if history.record.lost_access and any(gap.end == end for gap in target.probe_gaps):
+            continue  # nobody saw when, or whether, it recovered
+        at = parse_timestamp(end) - history.clock.offset_s
+        yield Step("recovered", at, "answers-again", f"{target.name} responds again", subject=target.name)
+
+
+def _unsent_probes(history: History, result: Result) -> Iterator[str]:
+    measured = {target.name for target in result.targets}
+    missing = [target.name for target in history.probes.required if target.name not in measured]
+    if missing and history.probes.outside is not None:
+        yield f"{', '.join(missing)}: not measured, because the fault hit the node of every client"
+
+
+def _unrecorded(history: History, policy: Profile) -> Iterator[str]:
+    """Yield what another policy than that of the run asks for, and only a new run can show."""
+    fault = history.experiment.fault
+    for objective in {check.objective for check in by_type(_declared_checks(history), Eventually)}:
+        if policy.budget(fault, objective) < (waited_s := history.policy.budget(fault, objective)):
+            yield f"budgets.{fault}.{objective} was {waited_s:g} s; run the fault again to test a lower limit"
+    if isinstance(history.metrics, Metrics):
+        for rule in policy.corroboration.errors:
+            if errors.query(rule) not in history.metrics.errors:
+                yield f"the {errors.name(rule)} were not queried; run the fault again"
+
+
+def _unmeasured(history: History, result: Result) -> tuple[str, ...]:
+    """Return the applications that got no request with a limit. The locustfile's requests count for the first."""
+    limited = [target for target in result.targets if target.requests and target.budget_s is not None]
+    reached = {result.application if target.kind == outages.KIND else target.application for target in limited}
+    return tuple(str(app) for app in history.applications if str(app) not in reached)

@@ -1,0 +1,70 @@
+"""Judges each named request of a locustfile, and whether Locust itself kept working."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import matches_any_glob
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.clients.traffic.recording import MAX_SATURATED_TIME_FRACTION, LocustRun, Status, saturated_fraction
+from evenkeel.chaos.clients.traffic.user_traffic import CPU_HINT, OTHER_NAMES, TOO_MANY_NAMES
+from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
+
+CHECK_NAME = "locustfile"
+
+
+def evaluate(
+    locust: LocustRun, period: outages.Period, limit_s: float | None, observe_only: Sequence[str] = ()
+) -> tuple[list[Target], Check]:
+    """Return the result for each request name, and the check on Locust. Those in `observe_only` have no limit."""
+    recording = locust.recording
+    named = recording.by_name(locust.timeout_s)
+    evaluated = {name: calls for name, calls in named.items() if not matches_any_glob(name, observe_only)}
+    until = max(recording.until, period.start)
+    targets = [
+        outages.measure(
+            name, calls, period, until, limit_s=limit_s if name in evaluated else None, timeout_s=locust.timeout_s
+        )
+        for name, calls in named.items()
+    ]
+    statuses = [status for status in recording.statuses if status.at >= period.start]
+    problems = _problems(locust, statuses, evaluated, limit_s)
+    doubted = {PASS} if problems else set()
+    if (saturated := saturated_fraction(statuses)) > MAX_SATURATED_TIME_FRACTION:
+        problems.append(f"Locust itself was the bottleneck {saturated:.0%} of the time: {CPU_HINT}")
+        doubted = {PASS, FAIL}  # its timeouts may be its own
+    targets = [
+        replace(target, verdict=UNKNOWN, reason=f"see the check {CHECK_NAME}") if target.verdict in doubted else target
+        for target in targets
+    ]
+    hosts = join_truncated(recording.hosts or ["no host"])
+    summary = f"{locust.file}: {locust.users} users sent {sum(map(len, named.values()))} requests to {hosts}"
+    return targets, Check(
+        name=CHECK_NAME, verdict=UNKNOWN if problems else PASS, message="; ".join([summary, *problems])
+    )
+
+
+def _problems(
+    locust: LocustRun, statuses: Sequence[Status], evaluated: Mapping[str, Sequence[Call]], limit_s: float | None
+) -> list[str]:
+    """Return the reasons why failures may have gone unnoticed."""
+    recording = locust.recording
+    problems = [reason] if (reason := locust.early_end or recording.error) else []
+    if not statuses:
+        return problems or ["Locust reported nothing during the disruption"]
+    max_blocked_s = math.inf if limit_s is None else max(limit_s, locust.timeout_s)
+    problems += recording.user_problems(statuses, locust.users, max_blocked_s)
+    if OTHER_NAMES in evaluated:
+        problems.append(TOO_MANY_NAMES)
+    if limit_s is None:  # the fault is meant to cause an outage, but not one that outlasts it
+        problems += [
+            f"{name} still failed at the end"
+            for name, calls in evaluated.items()
+            if outages.is_failing(calls, recording.until, outages.RESOLUTION_S)
+        ]
+    return problems

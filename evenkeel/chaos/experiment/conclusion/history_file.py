@@ -1,0 +1,49 @@
+"""Saves and loads a history. The file is JSON with the words Infinity and NaN, and gzip's checksum shows any damage."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import zlib
+from pathlib import Path
+
+import msgspec
+
+from evenkeel.base.inputs import bounded_file
+from evenkeel.base.inputs.limits import MIB
+from evenkeel.chaos.checks.history import History
+from evenkeel.report.runs import write_atomically
+
+SUFFIX = ".history.json.gz"
+MAX_MIB = 128  # before compression; about a million calls
+
+
+class HistoryError(Exception):
+    """A history can't be saved or loaded. The message names its file."""
+
+
+def save(history: History, path: Path) -> None:
+    """Write a history that only the user can read. Raises `HistoryError`, also if it has more than `MAX_MIB`."""
+    content = json.dumps(msgspec.to_builtins(history), separators=(",", ":")).encode()
+    if len(content) > MAX_MIB * MIB:
+        raise HistoryError(f"{path} would be larger than {MAX_MIB} MiB; send fewer requests")
+    try:
+        write_atomically(path, gzip.compress(content, compresslevel=6))
+    except OSError as error:
+        raise HistoryError(f"{path} can't be written: {error.strerror or error}") from error
+
+
+def load(path: Path) -> History:
+    """Read a history. Raises `HistoryError` if it is missing, too large, truncated, damaged or of another format."""
+    try:
+        with bounded_file.open_regular_file(path) as file, gzip.open(file) as unpacked:
+            content = unpacked.read(MAX_MIB * MIB + 1)
+        if len(content) > MAX_MIB * MIB:
+            raise HistoryError(f"{path} is larger than {MAX_MIB} MiB, so Evenkeel has not written it")
+        return msgspec.convert(json.loads(content), History)
+    except msgspec.ValidationError as error:
+        raise HistoryError(f"{path} has another format ({error}); use the Evenkeel that wrote it") from error
+    except (gzip.BadGzipFile, EOFError, zlib.error, ValueError, RecursionError) as error:
+        raise HistoryError(f"{path} is truncated or damaged ({error}); copy it again") from error
+    except OSError as error:
+        raise HistoryError(f"{path} can't be read: {error.strerror or error}") from error

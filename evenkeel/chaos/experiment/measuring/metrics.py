@@ -1,0 +1,203 @@
+"""Reads the series with which Prometheus verifies a recovery. `checks.corroboration` judges them."""
+
+from __future__ import annotations
+
+import logging
+import time
+from collections.abc import Mapping
+
+from msgspec.structs import replace
+from promql_parser import VectorSelector
+
+from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, metric_name, parse_expression
+from evenkeel.base import progress
+from evenkeel.base.confidentiality import redact
+from evenkeel.base.profile import ErrorRatio
+from evenkeel.chaos.checks.corroboration import errors, recovered, reliability
+from evenkeel.chaos.checks.corroboration.corroborate import observations
+from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
+from evenkeel.chaos.context.monitoring import named_url, prometheus_for
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.history.metrics import ErrorCounts, Metrics, NoMetrics, QueryPeriod, ReadyPods
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.result import FAIL
+from evenkeel.kube.prometheus import ready_pods
+from evenkeel.kube.prometheus.client import ClockOffset, Prometheus, PrometheusError
+from evenkeel.kube.prometheus.series import Series, most_frequently_scraped, scrape_interval
+from evenkeel.kube.rest import RestError
+from evenkeel.kube.snapshot.snapshot import Unreadable
+
+logger = logging.getLogger("evenkeel.experiments")
+
+SCRAPE_MARGIN_S = 10.0  # beyond two scrape intervals, for Prometheus to show a recovery
+MAX_SCRAPE_WAIT_S = 75.0  # the longest wait for scrapes after the recovery; enough for a 30 s scrape interval
+MAX_LOOKBACK_S = 180.0  # three scrapes at Prometheus' default interval
+MIN_SCRAPES = 4  # a ratio is computed over at least this many scrapes
+
+
+class UnusableMetricsError(PrometheusError):
+    """Prometheus responds, but its data can't be attributed to this experiment."""
+
+
+def read(
+    run: ExperimentRun, *, probed_until: float = NEVER, max_wait_s: float = MAX_SCRAPE_WAIT_S
+) -> Metrics | NoMetrics | None:
+    """Return the series from before a fault until after its recovery, or None if no Prometheus is known.
+
+    `probed_until` is the monotonic time at which the requests ended. Further scrapes are awaited for `max_wait_s`.
+    """
+    address = ""
+    try:
+        prometheus = prometheus_for(run.settings, run.profile, run.context.cluster)
+        if prometheus is None:
+            return None
+        address = prometheus.address
+        progress.report("verifying the recovery in Prometheus")
+        return _await_recovery(prometheus, run, probed_until, max_wait_s)
+    except PrometheusError as error:
+        logger.warning("not corroborated: %s", error)
+        return NoMetrics(
+            source=address,
+            reason=str(error),
+            responded=isinstance(error, UnusableMetricsError),
+            named_by_user=bool(named_url(run.settings, run.profile)),
+        )
+
+
+def _await_recovery(prometheus: Prometheus, run: ExperimentRun, probed_until: float, max_wait_s: float) -> Metrics:
+    """Query Prometheus two scrapes after the recovery, and retry while samples are missing or show no recovery."""
+    rules, context = run.profile.corroboration.errors, run.context
+    started = time.monotonic()
+    first = prometheus.clock()
+    try:
+        names, replicas = _known_targets(context), _replicas(context)
+    except RestError as error:
+        raise UnusableMetricsError(
+            f"can't check whether Prometheus at {prometheus.address} monitors this cluster: {error}"
+        ) from error
+    period = _period(prometheus, run, first, probed_until, MAX_LOOKBACK_S)
+    interval_s = scrape_interval(period.up_series) or 0.0
+    patience_s = 2 * interval_s + SCRAPE_MARGIN_S
+    scraped_again = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
+    time.sleep(max(reliability.MIN_CLOCK_COMPARISON_GAP_S, min(scraped_again, max_wait_s)))
+    while True:
+        clock = prometheus.clock()
+        clock_step_s = time.time() - run.clock.to_unix_time(time.monotonic())
+        period = _period(prometheus, run, clock, probed_until, lookback_s=patience_s)
+        problem = reliability.clock_problem(first, clock, clock_step_s)
+        problem = problem or reliability.target_problem(period.up_series, names)
+        timed_out = time.monotonic() - started > min(patience_s, max_wait_s)
+        sample_problem = reliability.sample_problem(period)
+        if problem or (sample_problem and timed_out):
+            raise UnusableMetricsError(
+                f"the metrics of {prometheus.address} can't be relied on: {problem or sample_problem}"
+            )
+        metrics = Metrics(
+            source=prometheus.address,
+            period=period,
+            only_pods=context.only_pods,
+            workloads=[_ready_pods(prometheus, period, app, count) for app, count in replicas.items()],
+            errors={errors.query(rule): _error_counts(prometheus, period, rule) for rule in rules},
+            etcd_leaders=_samples(prometheus, period, recovered.ETCD_IS_LEADER_METRIC),
+        )
+        lags = period.healthy is not None and any(seen.verdict == FAIL for seen in observations(metrics, rules))
+        if timed_out or not (sample_problem or lags):
+            return metrics
+        time.sleep(max(1.0, min(interval_s, 5.0)))
+
+
+def _known_targets(context: ExperimentContext) -> set[str]:
+    """Return the names and addresses of nodes. A run within one namespace knows only the nodes of its pods."""
+    if context.cluster.confined_to:
+        return {name for pod in context.app_pods() for name in (pod.spec.node_name, pod.status.host_ip) if name}
+    return {name for node in context.nodes() for name in (node.name, *node.addresses)}
+
+
+def _replicas(context: ExperimentContext) -> Mapping[Application, int]:
+    hit = [app for app in context.all_applications if app not in context.bystanders] or context.applications[:1]
+    return {app: desired_replicas(context.about(app).workload()) for app in hit}
+
+
+def _period(
+    prometheus: Prometheus, run: ExperimentRun, clock: ClockOffset, probed_until: float, lookback_s: float
+) -> QueryPeriod:
+    def prometheus_time(monotonic: float) -> float:
+        return run.clock.to_unix_time(monotonic) + clock.ahead_s
+
+    now = time.time() + clock.ahead_s
+    period = QueryPeriod(
+        injected=prometheus_time(run.times.injected),
+        healthy=None if run.times.healthy == NEVER else prometheus_time(run.times.healthy),
+        now=now,
+        start=prometheus_time(run.times.injected - lookback_s),
+        probed_until=min(now, prometheus_time(probed_until)),
+        clock_error_s=clock.error_s,
+    )
+    return replace(period, up_series=most_frequently_scraped(_samples(prometheus, period, recovered.UP_METRIC)))
+
+
+def _samples(prometheus: Prometheus, period: QueryPeriod, selector: str) -> list[Series]:
+    """A label such as `instance` may be a URL with a password."""
+    found = prometheus.samples(selector, period.now, period.now - period.start)
+    return [replace(series, labels=redact.value(series.labels)) for series in found]
+
+
+def _ready_pods(prometheus: Prometheus, period: QueryPeriod, app: Application, replicas: int) -> ReadyPods:
+    if app.kind in ready_pods.KINDS:
+        query = ready_pods.replicas_selector(app.namespace, app.name, app.kind)
+        if series := _samples(prometheus, period, query):
+            return ReadyPods(app=app, replicas=replicas, query=query, series=series, counts_probes=False)
+    query = ready_pods.probes_selector(app.namespace, app.name, app.kind)
+    series = _samples(prometheus, period, query)
+    return ReadyPods(app=app, replicas=replicas, query=query, series=series, counts_probes=True)
+
+
+def _error_counts(prometheus: Prometheus, period: QueryPeriod, rule: ErrorRatio) -> ErrorCounts | None:
+    """Return the counters of a ratio, or None if they are not exported.
+
+    Failures are read as raw samples, because `increase()` misses the first occurrence of a status code, which is the
+    usual case. The total has many series, so the server sums it.
+    """
+
+    def requests(over_s: float, until: float) -> float | None:
+        return prometheus.value(f"sum(increase({rule.all}[{round(over_s) or 1}s]))", until)
+
+    span_s = round(period.now - period.start)
+    scrapes = prometheus.value(f"max(count_over_time({rule.all}[{span_s}s]))", period.now)
+    total = requests(period.now - period.injected, period.now)
+    if not scrapes or total is None:
+        return None
+    interval_s = span_s / scrapes
+    window_s = max(MIN_SCRAPES * interval_s, 5.0)
+    failed = _samples(prometheus, period, rule.failed)
+    return ErrorCounts(
+        interval_s=interval_s,
+        failed=failed,
+        has_labels=bool(failed) or _could_match(prometheus, period, rule, interval_s),
+        total=total,
+        window_s=window_s,
+        recent_total=requests(window_s, errors.last_request(period, rule)) or 0.0,
+    )
+
+
+def _could_match(prometheus: Prometheus, period: QueryPeriod, rule: ErrorRatio, interval_s: float) -> bool:
+    """Return whether any series has the labels of the failure selector. Their values may not have occurred yet.
+
+    Raises:
+        PrometheusError: The query failed, or the selector is invalid.
+    """
+    try:
+        expression = parse_expression(rule.failed)
+    except (InvalidExpression, Unreadable) as error:
+        raise PrometheusError(
+            f"{rule.failed} is not a valid selector: {error}; correct it in the policy's corroboration.errors"
+        ) from error
+    if not isinstance(expression, VectorSelector):
+        return True
+    names = dict.fromkeys(
+        matcher.name for matcher in expression.matchers.matchers if matcher.value and matcher.name != "__name__"
+    )
+    labels = ",".join(f'{label}!=""' for label in names)
+    span = max(round(MIN_SCRAPES * interval_s), 1)
+    return bool(prometheus.value(f"count(count_over_time({metric_name(expression)}{{{labels}}}[{span}s]))", period.now))
