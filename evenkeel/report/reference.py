@@ -26,7 +26,7 @@ so it is never half written. A selected control that has not been evaluated yet 
   `pass`. `advice`: there are findings, but no scenario that must be survived depends on them.
 - Readers must ignore fields that they don't know: new ones may be added to `evenkeel.run/v1`, but none is changed or
   removed.
-- `samples` names a file beside run.json with one record per probe; it is large, and no report needs it.
+- `history` and `samples` name files beside run.json with one record per probe. No report needs them.
 
 This page is generated from `evenkeel/base/result/model.py`. It describes the types that most scripts read.
 `evenkeel report schema` prints the JSON Schema, which describes every field of every type.

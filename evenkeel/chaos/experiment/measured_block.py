@@ -98,7 +98,7 @@ class MeasuredBlock(Block):
         progress.report("evaluating")
         with reporting_crashes():
             self._conclusion = self._judge() if self.run.times.injected < NEVER else self._without_fault()
-            if note := grafana.annotate_run(self.run, self._conclusion.result()):
+            if note := grafana.annotate_run(self.run.settings, self.run.profile, self._conclusion.result()):
                 self._conclusion = self._conclusion.with_note(note)
 
     def _without_fault(self) -> Conclusion:

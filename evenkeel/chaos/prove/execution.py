@@ -27,7 +27,7 @@ from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import run
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import collection, grafana
+from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
@@ -65,7 +65,7 @@ class Injected(NamedTuple):
     result: Result
     times: FaultTimes | None = None  # None: the fault ended early
     unused: Sequence[str] = ()  # the targets whose calls were never made
-    outermost: ExperimentRun | None = None  # None: its block has used Prometheus and Grafana itself
+    outermost: ExperimentRun | None = None  # the run whose recovery Prometheus has yet to verify
 
 
 @dataclass
@@ -103,7 +103,7 @@ class Executor:
             kills = self._liveness_kills(application)
             result, times, unused, outermost = self._inject(application, fault, settings, remaining_s)
             if times is None or self.repairer.was_interrupted():
-                return _annotated(outermost, result), None
+                return result, None
             healthy = min(times.healthy, time.monotonic())
             self._watch(application, fault, times.injected, healthy, max(WATCH_S, watch_s))
             requests = traffic.requests()
@@ -126,7 +126,7 @@ class Executor:
         if not experiments.needs_own_probes(fault, settings):
             result = structs.replace(result, targets=_targets(application, trial))
         if outermost is not None:
-            result = _annotated(outermost, _verified(outermost, result, trial))
+            result = _verified(outermost, result, trial)
         overload = control_group.overload(trial, application)
         if overload:  # what is only slow needs time, and a restart adds load
             traffic.wait_until_steady(trial.failing, WARM_UP_S)
@@ -199,7 +199,7 @@ class Executor:
         result = _merged([collection.of_block(block.run).result() for block in blocks])
         runs = [block.run for block in blocks]
         if any(each.times.injected == inf or each.cut_short for each in runs):
-            return Injected(result, outermost=runs[0])
+            return Injected(result)
         times = structs.replace(runs[0].times, rollback_started=min(each.times.rollback_started for each in runs))
         result.cpu_wait = starvation.cpu_wait_since([usage_before, cluster.cpu_usage()], times.injected)
         return Injected(result, times, unused, runs[0])
@@ -270,11 +270,6 @@ def _verified(outermost: ExperimentRun, result: Result, trial: Trial) -> Result:
     if trial.failing:
         checks = [structs.replace(check, affects_verdict=False) for check in checks]
     return with_checks(structs.replace(result, corroboration=corroboration), checks)
-
-
-def _annotated(outermost: ExperimentRun | None, result: Result) -> Result:
-    note = None if outermost is None else grafana.annotate_run(outermost, result)
-    return result if note is None else with_checks(result, [note])
 
 
 def _hold(block: Block, until: float) -> None:

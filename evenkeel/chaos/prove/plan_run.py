@@ -31,6 +31,7 @@ from evenkeel.chaos.context import application as workloads
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.conclusion import grafana
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.prove import estimation, health, peak_load, recording, reproducers
@@ -352,7 +353,15 @@ class PlanRun:
             logger.info("fault %d: processes waited for a CPU %.0f%% of the time", len(results), 100 * trial.cpu_wait)
         outcome = shorten(self._outcome(fault, results, known), REASON_WIDTH, placeholder=" …")
         progress.report(f"fault {len(results)}: {outcome}")
+        self._annotate(results[-1])
         return results[-1]
+
+    def _annotate(self, result: Result) -> None:
+        """Mark a fault in Grafana with its verdict, unless its block has done so."""
+        if all(check.name != grafana.CHECK_NAME for check in result.checks):
+            note = grafana.annotate_run(self.settings, self.settings.load_profile(), result)
+            if note is not None and note.verdict is not PASS:
+                progress.report(f"{note.name}: {note.message}")
 
     def _outcome(self, fault: PlannedFault, results: Sequence[Result], known: int) -> str:
         """Describe the latest fault, before which `known` weaknesses were confirmed."""

@@ -10,8 +10,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from evenkeel.base.profile import Profile
 from evenkeel.base.profile.fields import MonitoringServer
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.result import NOT_APPLICABLE, PASS, Check, Result, parse_timestamp
 from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.client import connect
@@ -21,10 +22,10 @@ TIMEOUT_S = 3.0
 CHECK_NAME = "grafana-annotation"
 
 
-def annotate_run(run: ExperimentRun, result: Result) -> Check | None:
+def annotate_run(settings: Settings, profile: Profile, result: Result) -> Check | None:
     """Call `annotate` with the run's Grafana, if it has one."""
-    config = run.profile.grafana.with_url(run.settings.grafana_url)
-    return annotate(config, result, run.context.cluster) if config.url else None
+    config = profile.grafana.with_url(settings.grafana_url)
+    return annotate(config, result, settings.open_cluster()) if config.url else None
 
 
 def annotate(config: MonitoringServer, result: Result, cluster: ClusterAccess | None = None) -> Check | None:
