@@ -8,8 +8,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row, Scenario, Strength, TargetImpact
-from evenkeel.chaos.clients.prober.config import REFERENCE
-from evenkeel.chaos.clients.prober.outage import (
+from evenkeel.chaos.clients.outages import (
     SUCCESS_THRESHOLD,
     Interval,
     Window,
@@ -17,6 +16,7 @@ from evenkeel.chaos.clients.prober.outage import (
     find_stalls,
     inconclusive_reason,
 )
+from evenkeel.chaos.clients.prober.config import REFERENCE
 from evenkeel.chaos.clients.prober.sample import Sample, read
 from evenkeel.chaos.load.runner import NAMESPACE_PREFIX
 from evenkeel.model.impact.estimate import NEGLIGIBLE_OUTAGE_S

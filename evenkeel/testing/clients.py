@@ -18,12 +18,13 @@ from msgspec.structs import replace
 from evenkeel.base.profile.fields import Traffic
 from evenkeel.base.result.model import Target
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients import figures
 from evenkeel.chaos.clients.figures import NotMeasuredError, Span
 from evenkeel.chaos.clients.functions import journeys, read_back
 from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.schedule import Schedule
-from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
+from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD, compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.clients.traffic.user_traffic import MAX_SAMPLE_WAIT_S, UserTraffic
@@ -456,6 +457,6 @@ def outage_over(clients: Iterable[Client], times: FaultTimes, limit_s: float) ->
         if history.problem:
             raise NotMeasuredError(f"{client.name}: {history.problem}")
         for name, calls in by_name(history.between(times.injected, NEVER)).items():
-            if (outage_s := outages.failing_s(calls)) > limit_s:
-                return f"{name} has been out for {outage_s:.1f} s"
+            if description := ongoing_outages.describe(name, compute_outage(calls), limit_s):
+                return description
     return ""

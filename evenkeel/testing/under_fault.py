@@ -14,6 +14,7 @@ import pytest
 
 from evenkeel.chaos.clients.figures import STEADY_S
 from evenkeel.chaos.clients.functions.caller import describe
+from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.history.calls import Call, CallHistory
@@ -93,7 +94,7 @@ def run(name: str, test: Callable[[], None], mark: Mark, chaos: Chaos) -> None:
                 _run_throughout(fault, runs, mark.max_outage_s)
         except pytest.fail.Exception as error:
             problems = [str(error), *getattr(error, "__notes__", ())]
-        if problems or outages.failing_s(runs.calls) > mark.max_outage_s:
+        if problems or compute_outage(runs.calls).proven_s > mark.max_outage_s:
             _fail(runs, mark, problems)
 
 
@@ -126,13 +127,13 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
             runs.run_once()
             # A rollback must not end an outage that would have outlasted the limit.
             is_failing = outages.is_failing(runs.calls, time.monotonic(), STEADY_S)
-            if has_recovered and (not is_failing or outages.failing_s(runs.calls) > max_outage_s):
+            if has_recovered and (not is_failing or compute_outage(runs.calls).proven_s > max_outage_s):
                 may_stop.set()
     finally:
         may_stop.set()
     ended.result()
     runs.run_once()
-    while runs.calls[-1].error and outages.failing_s(runs.calls) <= max_outage_s:
+    while runs.calls[-1].error and compute_outage(runs.calls).proven_s <= max_outage_s:
         runs.run_once()
 
 
@@ -143,7 +144,9 @@ def _fail(runs: _Runs, mark: Mark, problems: list[str]) -> NoReturn:
         pytest.fail("\n".join(problems), pytrace=False)
     failed = sum(bool(call.error) for call in runs.calls)
     failure.add_note(f"Under {mark.name}, {failed} of {len(runs.calls)} runs failed; this is the first.")
-    failure.add_note(f"They failed for {outages.failing_s(runs.calls):.1f} s; max_outage_s is {mark.max_outage_s:g}.")
+    failure.add_note(
+        f"They failed for {compute_outage(runs.calls).proven_s:.1f} s; max_outage_s is {mark.max_outage_s:g}."
+    )
     for problem in problems:
         failure.add_note(problem)
     raise failure

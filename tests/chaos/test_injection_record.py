@@ -8,7 +8,7 @@ import pytest
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import acknowledged_writes
-from evenkeel.chaos.clients.prober.outage import Interval
+from evenkeel.chaos.clients.outages import Interval
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.chaos.clients.probes.api_writes import StoredWrite
 from evenkeel.chaos.faults.injection_record import InjectionRecord

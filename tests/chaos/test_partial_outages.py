@@ -9,9 +9,8 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.chaos.checks import ongoing_outages
-from evenkeel.chaos.clients.outages import longest_partial_outage
+from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.outage import compute_outage
 from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -38,8 +37,8 @@ def samples(pattern: str) -> list[Sample]:
     ],
 )
 def test_a_partial_outage_lasts_from_its_first_failure_to_its_last(pattern: str, seconds: float, share: float) -> None:
-    partial = longest_partial_outage(compute_outage(samples(pattern), 0.1).windows, 0.1)
-    assert partial.seconds == pytest.approx(seconds, abs=0.6)
+    partial = compute_outage(samples(pattern), 0.1).partial()
+    assert partial.length == pytest.approx(seconds, abs=0.6)
     assert partial.share == pytest.approx(share, abs=0.02)
 
 

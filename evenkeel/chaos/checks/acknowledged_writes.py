@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from itertools import accumulate
 
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.clients.prober.outage import Interval
+from evenkeel.chaos.clients.outages import Interval
 from evenkeel.chaos.clients.prober.sample import Sample
 from evenkeel.chaos.clients.probes.api_writes import StoredWrite
 from evenkeel.chaos.history.writes import DUPLICATED, LOST, anomalies, why_inconclusive

@@ -9,7 +9,7 @@ from enum import StrEnum
 from math import inf
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.chaos.clients.prober.outage import Interval
+from evenkeel.chaos.clients.outages import Interval
 from evenkeel.chaos.history.cluster_history import SETTLE_S, NodeEpisode, PodLoss
 
 NEARBY_S = 30.0  # a change that is further from an outage does not explain it

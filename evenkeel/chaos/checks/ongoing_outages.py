@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
-from evenkeel.chaos.clients.outages import longest_partial_outage
-from evenkeel.chaos.clients.prober.outage import compute_outage
+from evenkeel.chaos.clients.outages import Outage, compute_outage
 from evenkeel.chaos.clients.prober.sample import Recording
 
 MIN_PROBE_RESULT_WAIT_S = 3.0  # results from inside the cluster arrive with the delay of a log request
@@ -13,6 +12,15 @@ MIN_PROBE_RESULT_WAIT_S = 3.0  # results from inside the cluster arrive with the
 
 class NoProbesError(Exception):
     """There are no current probe results, so an outage would go unnoticed."""
+
+
+def describe(name: str, outage: Outage, limit_s: float) -> str:
+    """Describe the outage of a client if it has lasted longer than `limit_s` seconds, or return an empty string."""
+    if outage.longest > limit_s:
+        return f"{name} has been out for {outage.longest:.1f} s"
+    if (partial := outage.partial()).length > limit_s:
+        return f"{partial.share:.0%} of the requests to {name} have failed for {partial.length:.1f} s"
+    return ""
 
 
 def exceeded(
@@ -35,11 +43,8 @@ def exceeded(
             kinds.add(target.kind)
             samples = [s for s in recording.samples[target.name] if s.scheduled >= since and s.outcome.conclusive]
             measured = compute_outage(samples, target.interval_s)
-            if measured.longest > limit_s:
-                return f"{target.name} has been out for {measured.longest:.1f} s"
-            partial = longest_partial_outage(measured.windows, target.interval_s)
-            if partial.seconds > limit_s:
-                return f"{partial.share:.0%} of the requests to {target.name} have failed for {partial.seconds:.1f} s"
+            if description := describe(target.name, measured, limit_s):
+                return description
             latest = samples[-1].scheduled if samples else since
             ongoing_s = sum(window.duration for window in measured.windows if window.end > latest)
             allowed_s = max(MIN_PROBE_RESULT_WAIT_S + target.timeout_s, limit_s - ongoing_s)

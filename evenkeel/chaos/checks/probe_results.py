@@ -10,10 +10,7 @@ from msgspec.structs import replace
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients import access
-from evenkeel.chaos.clients.outages import PartialOutage, exceeds, longest_partial_outage
-from evenkeel.chaos.clients.prober import config
-from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, REFERENCE
-from evenkeel.chaos.clients.prober.outage import (
+from evenkeel.chaos.clients.outages import (
     NO_ACCESS_REASONS,
     RESOLUTION_S,
     SUCCESS_THRESHOLD,
@@ -23,11 +20,13 @@ from evenkeel.chaos.clients.prober.outage import (
     find_stalls,
     possible_outages,
 )
+from evenkeel.chaos.clients.prober import config
+from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, REFERENCE
 from evenkeel.chaos.clients.prober.sample import Recording, Sample, conclusive
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, ProbeGap, Target, Verdict, Window
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, Target, Verdict
 from evenkeel.model.impact.outage_limit import OutageLimit
 
 ONGOING_OUTAGE_TOLERANCE_S = (
@@ -80,14 +79,14 @@ def _target(
 ) -> Target:
     limits, times = history.limits, history.times
     is_overridden = limits.max_outage_s is not None and target.application in limits.services
+    is_share_limited = not is_overridden and "failed-percent" in policy.budgets.get(limits.fault, {})
     evaluated = evaluate_outage(
         target,
-        measured,
+        replace(measured, has_partial=not is_share_limited),
         limits.of_probe(policy, target),
         history.clock.format_timestamp,
         stops=target.kind in limits.stopped,
         cut_short=_cut_short(history, target, samples, measured),
-        share_is_limited=not is_overridden and "failed-percent" in policy.budgets.get(limits.fault, {}),
     )
     return replace(
         evaluated,
@@ -109,17 +108,13 @@ def evaluate_outage(
     *,
     stops: bool,
     cut_short: bool,
-    share_is_limited: bool = False,
 ) -> Target:
     """Return the result for a target, without its latency and timeline.
 
     `stops` says that its outage is intended, and `cut_short` that it was not seen to recover by itself.
     """
     limit_s, setting = limit
-    partial = longest_partial_outage(measured.windows, target.interval_s)
-    if partial.seconds <= measured.longest or share_is_limited:
-        partial = PartialOutage()  # it adds nothing, or the policy limits the share of failures instead
-    verdict = _verdict(measured, partial, limit_s, stops=stops)
+    verdict = _verdict(measured, limit_s, stops=stops)
     reason = _why_unknown(measured, limit_s) if verdict == UNKNOWN else ""
     if verdict == FAIL:
         reason = setting
@@ -132,9 +127,8 @@ def evaluate_outage(
     if denied and verdict != FAIL:
         verdict = UNKNOWN
         reason = f"not measured: {denied[0].reason} for {denied[0].length:.1f} s"
-    return Target(
-        name=target.name,
-        kind=target.kind,
+    return replace(
+        measured.as_target(target.name, target.kind, timestamp),
         application=target.application,
         service=target.service,
         probe=target.probe or target.request,
@@ -143,26 +137,7 @@ def evaluate_outage(
         budget_s=limit_s,
         verdict=verdict,
         reason=reason,
-        requests=measured.requests,
-        failed=measured.failed,
-        longest_outage_s=round(measured.longest, 3),
-        total_outage_s=round(measured.total, 3),
-        error_bar_s=round(measured.error_bar, 3),
-        outage_lower_bound_s=round(measured.at_least, 3),
-        partial_outage_s=round(partial.seconds, 3),
-        partial_share=round(partial.share, 3),
         cut_short=cut_short,
-        outage_windows=[
-            Window(
-                start=timestamp(window.start),
-                end=timestamp(window.end),
-                duration_s=round(window.duration, 3),
-                error_bar_s=round(window.error_bar, 3),
-                failed=window.failed,
-            )
-            for window in measured.windows
-        ],
-        probe_gaps=[ProbeGap(start=timestamp(h.start), end=timestamp(h.end), why=h.reason) for h in measured.holes],
     )
 
 
@@ -189,13 +164,13 @@ def _cut_short(history: History, target: config.Target, samples: Sequence[Sample
     )
 
 
-def _verdict(measured: Outage, partial: PartialOutage, limit_s: float | None, *, stops: bool) -> Verdict:
+def _verdict(measured: Outage, limit_s: float | None, *, stops: bool) -> Verdict:
     """Return the verdict on an outage. Without a limit, or if the fault `stops` the target, no outage is too long."""
     if measured.requests == 0:
         return UNKNOWN
     if limit_s is None:
         return PASS if stops or measured.failed == 0 else UNKNOWN
-    if exceeds(limit_s, proven_s=max(measured.at_least, partial.seconds), failed=measured.failed):
+    if measured.exceeds(limit_s):
         return FAIL  # certain, regardless of the samples that can't be evaluated
     if measured.at_most > limit_s and round(measured.error_bar, 3) > RESOLUTION_S:
         return UNKNOWN

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks.history import History
-from evenkeel.chaos.clients.prober.outage import RESOLUTION_S
+from evenkeel.chaos.clients.outages import RESOLUTION_S
 from evenkeel.chaos.faults.observation import Step
 from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, PollHistory

@@ -10,8 +10,7 @@ from statistics import fmean, median
 from msgspec import Struct
 from msgspec.structs import replace
 
-from evenkeel.chaos.clients.outages import longest_silence
-from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
+from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD, compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history.calls import Call, CallHistory, by_name
 from evenkeel.chaos.history.fault_times import FaultTimes
@@ -124,11 +123,12 @@ def max_outage_s(span: Span) -> float:
     calls = _calls(span)
     _require_own_recovery(span)
     later = by_name(call for call in span.history.calls if call.start > span.end)
-    longest_s = longest_silence(calls, span.start, span.end).length
+    longest_s = compute_outage(calls, since=span.start, until=span.end).at_most
     for name, named in by_name(calls).items():
         if any(call.error or call.duration_s > outages.RESOLUTION_S for call in named):
             named += _until_recovery(named, later.get(name, ()))
-            longest_s = max(longest_s, outages.failing_s(named), longest_silence(named, span.start, span.end).length)
+            outage = compute_outage(named, since=span.start, until=span.end)
+            longest_s = max(longest_s, outage.proven_s, outage.longest + outage.error_bar)
     return longest_s
 
 

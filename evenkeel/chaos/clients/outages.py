@@ -1,75 +1,373 @@
-"""Finds the times in which no call of a client succeeded, and partial outages, in which only some did.
+"""Defines an outage for every kind of client. `compute_outage` is a pure function of the client's calls.
 
-Three successes in a row end an outage window, so a service that fails every other request at random has many short
-windows and no long one. Its users are affected from the first of them to the last.
+An *outage window* begins with a failed call, and ends when three calls in a row succeed. A service that fails every
+other call at random has many short windows and no long one, so windows that follow each other closely form a *partial
+outage*.
+
+Calls only sample an outage, so it has two bounds. It lasted at least as long as calls kept failing, and at most as long
+as none succeeded. A client that waits for each response makes no calls while one hangs, so its waiting counts as
+failing. A prober keeps to its schedule, so its bounds are within one interval of the truth.
+
+A *hole* is a gap in the measurement: probes were due, but none was conclusive. They were not sent or not recorded, a
+cache responded, the prober was stalled while it waited for the response, or the reference target, which no fault
+affects, failed too. The target may have been down during a hole, so the hole and the failed probes next to it widen the
+error bar, and the longest outage has a lower and an upper bound. Gaps up to `RESOLUTION_S` are ignored: the target is
+assumed to have been as it was on both sides.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from bisect import bisect_left
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
 from itertools import pairwise
+from math import fsum, inf
 
 import msgspec
 
-from evenkeel.base.result.model import EPISODE_GAP_S
-from evenkeel.chaos.clients.prober.outage import Interval, Window
+from evenkeel.base.result import model
+from evenkeel.chaos.clients.prober.sample import ERRORS, Outcome, Sample, conclusive
 from evenkeel.chaos.history.calls import Call
 
-MIN_OUTAGE_WINDOWS = 5  # fewer are separate events, such as the fault and its rollback, unless most requests fail
+SUCCESS_THRESHOLD = 3  # this many consecutive successes end an outage; a single one may be luck
+STALL_THRESHOLD_S = 0.025  # a probe this late means that the prober did not run
+RESOLUTION_S = 0.25  # shorter gaps are ignored: busy machines delay the prober by tens of milliseconds
+MIN_BURSTS = 5  # fewer are separate events, such as the fault and its rollback, unless most calls fail
 MIN_FAILED_FRACTION = 0.05
 MAJORITY_FAILED_FRACTION = 0.5
 
-
-class PartialOutage(msgspec.Struct, frozen=True):
-    """A period, by the monotonic clock, in which `share` of the requests failed. The default stands for none."""
-
-    start: float = 0.0
-    end: float = 0.0
-    share: float = 0.0
-
-    @property
-    def seconds(self) -> float:
-        """Return the seconds from the first failure to the last."""
-        return self.end - self.start
+NOT_SENT_REASON = ERRORS[Outcome.SKIPPED]
+NO_ACCESS_REASONS = (ERRORS[Outcome.UNAUTHORIZED], ERRORS[Outcome.NO_PROXY])
+REFERENCE_FAILED = "the reference target failed too"
 
 
-class Burst(msgspec.Struct, frozen=True):
-    """Failed calls without a recovery between them. The first began at `start` and the last at `end`."""
+class Interval(msgspec.Struct, frozen=True):
+    """A period of time, in seconds on the monotonic clock."""
 
     start: float
     end: float
+
+    @property
+    def length(self) -> float:
+        """Return the interval's length in seconds."""
+        return self.end - self.start
+
+
+class MeasurementGap(Interval, frozen=True):
+    """A gap in the measurement, in which the target's state is unknown."""
+
+    reason: str  # "no probe was sent", to be followed by "for 6.0 s"
+
+
+class Window(Interval, frozen=True, kw_only=True):
+    """One continuous outage of a target. Durations are in seconds."""
+
+    duration: float  # the length minus the holes in it
+    error_bar: float  # the true duration is within ± this
+    at_least: float  # the lower bound of the duration
     failed: int
-    position: Interval  # among all calls, counted in calls
-    is_relapse: bool  # it follows the previous burst so closely that they belong together
+    bursts: int  # runs of consecutive failures
+    last_failed: float  # when the last failed call began
+    position: Interval  # among all calls that were due, counted in calls
 
 
-def partial_outage(bursts: Iterable[Burst], min_bursts: int = MIN_OUTAGE_WINDOWS) -> PartialOutage:
-    """Return the longest partial outage. It needs `min_bursts` bursts, or two if most of its calls have failed."""
-    longest = PartialOutage()
-    first, count, failed = None, 0, 0
-    for burst in bursts:  # each may be the last, so that a sparse tail does not dilute the share
-        if first is None or not burst.is_relapse:
-            first, count, failed = burst, 1, burst.failed
-            continue
-        count, failed = count + 1, failed + burst.failed
-        share = failed / max(failed, round(burst.position.end - first.position.start, 3))
-        required_share = MIN_FAILED_FRACTION if count >= min_bursts else MAJORITY_FAILED_FRACTION
-        if share >= required_share and burst.end - first.start > longest.seconds:
-            longest = PartialOutage(first.start, burst.end, share)
-    return longest
+class PartialOutage(Interval, frozen=True):
+    """A period from a first failure to a last, in which `share` of the calls failed."""
+
+    share: float
 
 
-def longest_partial_outage(windows: Sequence[Window], interval_s: float) -> PartialOutage:
-    """Return the longest partial outage among the `windows` of a target that was probed every `interval_s` seconds."""
-    return partial_outage(
-        Burst(
-            window.start,
-            window.start + window.at_least,
-            window.failed,
-            Interval(window.start / interval_s, window.end / interval_s),
-            is_relapse=window.start - previous.end <= EPISODE_GAP_S,
+NO_PARTIAL_OUTAGE = PartialOutage(0.0, 0.0, 0.0)
+
+
+class Outage(msgspec.Struct, frozen=True, kw_only=True):
+    """The outage windows and measurement gaps of one target over a period. Durations are in seconds."""
+
+    requests: int  # conclusive probes
+    failed: int
+    windows: list[Window]
+    holes: list[MeasurementGap]  # longer than the measurement's resolution
+    at_most: float  # the upper bound of the longest outage, including holes
+    longest_hole: MeasurementGap | None  # the longest hole within that upper bound
+    has_partial: bool = True  # False where the policy limits the share of failures instead
+
+    @property
+    def longest(self) -> float:
+        """Return the duration of the longest outage window, in seconds."""
+        return max((w.duration for w in self.windows), default=0.0)
+
+    @property
+    def total(self) -> float:
+        """Return the seconds that the windows cover. They overlap where calls hang."""
+        return fsum(i.length for i in merge_intervals(Interval(w.start, w.start + w.duration) for w in self.windows))
+
+    @property
+    def at_least(self) -> float:
+        """Return the lower bound of the longest outage, in seconds."""
+        return max((w.at_least for w in self.windows), default=0.0)
+
+    @property
+    def error_bar(self) -> float:
+        """Return the uncertainty of `longest`: the true value is within ± this many seconds."""
+        return max(self.longest - self.at_least, self.at_most - self.longest, 0.0)
+
+    @property
+    def proven_s(self) -> float:
+        """Return the lower bound of the longest outage, total or partial. That of a single failed probe is 0."""
+        return max(self.at_least, self.partial().length)
+
+    def exceeds(self, limit_s: float) -> bool:
+        """Return whether the outage is certain to be over its limit. A limit of 0 allows no failed call."""
+        return self.proven_s > limit_s if limit_s else self.failed > 0
+
+    def partial(self, min_bursts: int = MIN_BURSTS) -> PartialOutage:
+        """Return the longest partial outage, if it is longer than any window.
+
+        It needs `min_bursts` runs of failures, or two if most of its calls have failed.
+        """
+        longest = NO_PARTIAL_OUTAGE
+        first, bursts, failed = None, 0, 0
+        for previous, window in pairwise(self.windows if self.has_partial else ()):
+            if not is_relapse(window.start - previous.last_failed, window.position.start - previous.position.end + 1):
+                first = None
+                continue
+            if first is None:
+                first, bursts, failed = previous, previous.bursts, previous.failed
+            # Each window may be the last, so that a sparse tail does not dilute the share.
+            bursts, failed = bursts + window.bursts, failed + window.failed
+            share = failed / max(failed, round(window.position.end - first.position.start, 3))
+            required_share = MIN_FAILED_FRACTION if bursts >= min_bursts else MAJORITY_FAILED_FRACTION
+            end = min(window.last_failed, window.start + window.at_least)
+            if share >= required_share and end - first.start > longest.length:
+                longest = PartialOutage(first.start, end, share)
+        return longest if longest.length > self.longest else NO_PARTIAL_OUTAGE
+
+    def as_target(self, name: str, kind: str, timestamp: Callable[[float], str]) -> model.Target:
+        """Return the figures as an entry of run.json that has no verdict yet."""
+        partial = self.partial()
+        return model.Target(
+            name=name,
+            kind=kind,
+            verdict=model.Verdict.UNKNOWN,
+            budget_s=None,
+            requests=self.requests,
+            failed=self.failed,
+            longest_outage_s=round(self.longest, 3),
+            total_outage_s=round(self.total, 3),
+            error_bar_s=round(self.error_bar, 3),
+            outage_lower_bound_s=round(self.at_least, 3),
+            partial_outage_s=round(partial.length, 3),
+            partial_share=round(partial.share, 3),
+            outage_windows=[
+                model.Window(
+                    start=timestamp(window.start),
+                    end=timestamp(window.end),
+                    duration_s=round(window.duration, 3),
+                    error_bar_s=round(window.error_bar, 3),
+                    failed=window.failed,
+                )
+                for window in self.windows
+            ],
+            probe_gaps=[
+                model.ProbeGap(start=timestamp(hole.start), end=timestamp(hole.end), why=hole.reason)
+                for hole in self.holes
+            ],
         )
-        for previous, window in pairwise([*windows[:1], *windows])
+
+
+def is_relapse(seconds: float, calls: float) -> bool:
+    """Return whether two failures that are so far apart, in time and in order, belong to one partial outage."""
+    return seconds <= model.EPISODE_GAP_S or calls <= 1 / MIN_FAILED_FRACTION
+
+
+def merge_intervals(intervals: Iterable[Interval]) -> list[Interval]:
+    """Return the intervals sorted by start, with overlapping ones merged."""
+    result: list[Interval] = []
+    for interval in sorted(intervals, key=lambda i: i.start):
+        if result and interval.start <= result[-1].end:
+            result[-1] = Interval(result[-1].start, max(result[-1].end, interval.end))
+        elif interval.length > 0:
+            result.append(interval)
+    return result
+
+
+def find_stalls(targets: Iterable[Sequence[Sample]]) -> list[Interval]:
+    """Return the intervals in which the prober was not running: from when a late probe was due until it was sent.
+
+    `targets` has one sequence of samples for each target.
+    """
+    return merge_intervals(
+        Interval(s.scheduled, s.start)
+        for samples in targets
+        for s in samples
+        if s.start - s.scheduled > STALL_THRESHOLD_S or s.outcome is Outcome.SKIPPED
+    )
+
+
+def overlap(intervals: Iterable[Interval], start: float, end: float) -> float:
+    """Return the seconds between `start` and `end` that the non-overlapping intervals cover."""
+    return sum(max(0.0, min(interval.end, end) - max(interval.start, start)) for interval in intervals)
+
+
+def possible_outages(samples: Sequence[Sample], windows: Iterable[Window]) -> list[Interval]:
+    """Return, for each window, the widest interval in which the target may have been down.
+
+    It runs from when the last successful probe before the window was sent until the first one after it finished. A
+    success only shows that the target was healthy at some moment during the probe.
+    """
+    successes = [s for s in samples if s.ok]
+    due = [s.scheduled for s in successes]
+    intervals = []
+    for window in windows:
+        before = bisect_left(due, window.start) - 1
+        after = bisect_left(due, window.end)
+        intervals.append(
+            Interval(
+                successes[before].start if before >= 0 else window.start,
+                successes[after].end if after < len(successes) else window.end,
+            )
+        )
+    return intervals
+
+
+def inconclusive_reason(
+    sample: Call, prober_stalls: Sequence[Interval] = (), reference: Sequence[Interval] = ()
+) -> str:
+    """Return why a probe is inconclusive, or an empty string if it is conclusive.
+
+    `prober_stalls` are the intervals in which the prober was not running, and `reference` those in which the reference
+    target may have been down. A timeout is inconclusive if the prober was stalled for more than half of it. A success
+    is always conclusive.
+    """
+    if sample.ok or not isinstance(sample, Sample):
+        return ""
+    if not sample.outcome.conclusive:
+        return sample.error
+    # A timer may send a probe a little early, so that it ends before it was due.
+    if any(
+        interval.start < sample.end and min(sample.scheduled, sample.start) < interval.end for interval in reference
+    ):
+        return REFERENCE_FAILED
+    elapsed_s = sample.end - sample.scheduled
+    if sample.outcome is Outcome.TIMEOUT and overlap(prober_stalls, sample.scheduled, sample.end) > elapsed_s / 2 > 0:
+        return ERRORS[Outcome.UNSEEN]
+    return ""
+
+
+class _UnhealthyPeriod:
+    """The period between two healthy states of a target, with the failed calls and holes in it."""
+
+    def __init__(self, last_healthy: float) -> None:
+        self.last_healthy = last_healthy
+        self.failed: list[list[Call]] = [[]]  # the target may have been healthy between two of these lists
+        self.positions: list[float] = []  # of the failed calls
+        self.bursts = 0
+        self.successes: list[Call] = []  # since the last failure or hole
+        self.holes: list[MeasurementGap] = []
+        self.end = self.at_most = 0.0
+
+    def add_failure(self, call: Call, position: float, success_threshold: int) -> None:
+        if self.successes and self.positions and round(position - self.positions[-1]) > success_threshold:
+            self.failed.append([])  # with the missing probes, the successes may have been enough
+        self.bursts += bool(self.successes) or not self.positions
+        self.failed[-1].append(call)
+        self.positions.append(position)
+        self.successes = []
+
+    def add_hole(self, hole: MeasurementGap) -> None:
+        self.holes.append(hole)
+        self.failed.append([])
+        self.successes = []
+
+    def close(self, end: float, sent: float) -> _UnhealthyPeriod:
+        """End the period. The first successful call was due at `end`, and began at `sent`."""
+        self.end = end
+        self.at_most = sent - self.last_healthy
+        return self
+
+    def window(self) -> Window:
+        """Return the outage window of a period that has failures."""
+        parts = [part for part in self.failed if part]
+        start = parts[0][0].due
+        if isinstance(parts[0][0], Sample):
+            at_least, end = max(part[-1].start - part[0].start for part in parts), self.end
+        else:
+            end = max(call.end for call in parts[0])
+            at_least = end - start
+        duration = end - start - sum(hole.length for hole in self.holes if hole.start > start)
+        return Window(
+            start,
+            end,
+            duration=duration,
+            error_bar=max(duration - at_least, self.at_most - duration),
+            at_least=at_least,
+            failed=len(self.positions),
+            bursts=self.bursts,
+            last_failed=parts[-1][-1].start,
+            position=Interval(self.positions[0], self.positions[-1] + 1),
+        )
+
+
+def compute_outage(
+    calls: Sequence[Call],
+    interval: float = 0.0,
+    *,
+    success_threshold: int = SUCCESS_THRESHOLD,
+    prober_stalls: Sequence[Interval] = (),
+    reference: Sequence[Interval] = (),
+    since: float | None = None,
+    until: float | None = None,
+) -> Outage:
+    """Compute the outage from the calls of one client, in the order in which they were due.
+
+    `interval` is the seconds between calls. Without one there are no holes, and any time without a success may hide an
+    outage. The target was healthy at `since` and should have been called until `until`; they default to one interval
+    before the first call and after the last. `prober_stalls` and `reference` are as in `inconclusive_reason`.
+    """
+    if since is None:
+        since = calls[0].due - interval if calls else 0.0
+    if until is None:
+        until = calls[-1].due + interval if calls else since
+    periods: list[_UnhealthyPeriod] = []
+    current: _UnhealthyPeriod | None = None
+    gap_reasons: list[str] = []  # one for each probe since the last conclusive one
+    last_healthy = previous = since
+    max_gap_s = longest_gap(interval) if interval else inf
+    for index, call in enumerate(calls):
+        if reason := inconclusive_reason(call, prober_stalls, reference):
+            gap_reasons.append(reason)
+            continue
+        if call.due - previous > max_gap_s:
+            current = current or _UnhealthyPeriod(last_healthy)
+            current.add_hole(_hole(previous, call.due, interval, gap_reasons))
+        previous, gap_reasons = call.due, []
+        if not call.ok:
+            current = current or _UnhealthyPeriod(last_healthy)
+            current.add_failure(call, call.due / interval if interval else index, success_threshold)
+        elif current is not None:
+            current.successes.append(call)
+            if len(current.successes) == success_threshold:
+                periods.append(current.close(current.successes[0].due, current.successes[0].start))
+                current = None
+        if current is None:
+            last_healthy = call.start
+    end = previous + interval
+    if until - previous > max_gap_s:
+        current = current or _UnhealthyPeriod(last_healthy)
+        end = until
+        current.add_hole(_hole(previous, until, interval, gap_reasons))
+    if current is not None:
+        periods.append(current.close(end, end))
+    windows = [period.window() for period in periods if period.positions]
+    failed = sum(window.failed for window in windows)
+    widest = max(periods, key=lambda period: period.at_most, default=_UnhealthyPeriod(last_healthy))
+    return Outage(
+        requests=sum(call.ok for call in calls) + failed,
+        failed=failed,
+        windows=windows,
+        holes=[hole for period in periods for hole in period.holes],
+        at_most=widest.at_most if interval else longest_silence(calls, since, until).length,
+        longest_hole=max(widest.holes, key=lambda hole: hole.length, default=None),
     )
 
 
@@ -79,9 +377,26 @@ def longest_silence(calls: Iterable[Call], start: float, end: float) -> Interval
     return Interval(*max(pairwise([start, *successes, end]), key=lambda pair: pair[1] - pair[0]))
 
 
-def exceeds(limit_s: float, *, proven_s: float, failed: int) -> bool:
-    """Return whether an outage is over its limit, for any kind of client. A limit of 0 allows no failed call.
+def longest_gap(interval: float) -> float:
+    """Return the most seconds between two conclusive probes that do not count as a hole."""
+    return max(RESOLUTION_S, 1.5 * interval) + 1e-6
 
-    `proven_s` is the lower bound of the longest outage, total or partial. That of a single failed call may be 0.
-    """
-    return proven_s > limit_s if limit_s else failed > 0
+
+def _hole(previous: float, following: float, interval: float, gap_reasons: Sequence[str]) -> MeasurementGap:
+    """Return the hole between two conclusive probes. Probes that are missing from the file count as not sent."""
+    reasons = Counter(gap_reasons)
+    reasons[NOT_SENT_REASON] += max(0, round((following - previous) / interval) - 1 - len(gap_reasons))
+    return MeasurementGap(previous + interval, following, reasons.most_common(1)[0][0])
+
+
+def last_healthy_interval(samples: Sequence[Sample], interval: float) -> Interval | None:
+    """Return the latest interval without failures or holes, or None if the last conclusive probe failed."""
+    healthy: Interval | None = None
+    for sample in conclusive(samples):
+        if not sample.ok:
+            healthy = None
+        elif healthy is None or sample.scheduled - healthy.end > longest_gap(interval):
+            healthy = Interval(sample.scheduled, sample.scheduled)
+        else:
+            healthy = Interval(healthy.start, sample.scheduled)
+    return healthy

@@ -18,16 +18,16 @@ from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.attribution import Disruption, find_disruptions
-from evenkeel.chaos.clients.prober import sample
-from evenkeel.chaos.clients.prober.config import Config
-from evenkeel.chaos.clients.prober.outage import (
+from evenkeel.chaos.checks.series import Series
+from evenkeel.chaos.clients.outages import (
     RESOLUTION_S,
     SUCCESS_THRESHOLD,
     Interval,
     merge_intervals,
 )
+from evenkeel.chaos.clients.prober import sample
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.clients.probes.client import MAX_LAG_S
 from evenkeel.chaos.clients.probes.probe_pods import ProbePods
 from evenkeel.chaos.context.application import Application

@@ -9,7 +9,7 @@ import msgspec
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.clients.prober.outage import RESOLUTION_S, SUCCESS_THRESHOLD
+from evenkeel.chaos.clients.outages import RESOLUTION_S, SUCCESS_THRESHOLD
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample, conclusive
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, NEVER

@@ -21,6 +21,11 @@ class Call(Struct, frozen=True, gc=False):
     error: str = ""
 
     @property
+    def due(self) -> float:
+        """The time at which it should have begun."""
+        return self.start
+
+    @property
     def end(self) -> float:
         """The time of the response, the error or the timeout."""
         return self.start + self.duration_s

@@ -19,9 +19,10 @@ from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.base.result.verdict import merge
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.checks import starvation
+from evenkeel.chaos.checks import ongoing_outages, starvation
 from evenkeel.chaos.checks.corroboration.corroborate import corroborate
 from evenkeel.chaos.checks.verdict import with_checks
+from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S, until_timeout
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
@@ -238,9 +239,9 @@ class Executor:
         for each in self.traffic.requests():
             if each.journey and each.history.problem:
                 return f"{each.name} is no longer measured: {each.history.problem}"
-            calls = until_timeout(each.history.between(times.injected, inf), each.target)
-            if (outage_s := outages.failing_s(calls)) > limit_s:
-                return f"{each.name} has been out for {outage_s:.1f} s"
+            outage = compute_outage(each.history.between(times.injected, inf))
+            if description := ongoing_outages.describe(each.name, outage, limit_s):
+                return description
         return ""
 
     def _watch(

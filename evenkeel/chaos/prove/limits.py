@@ -10,8 +10,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.baseline_line import OUTAGE_JITTER_S
 from evenkeel.base.result.matrix import Cell, Scenario
 from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
-from evenkeel.chaos.clients.outages import exceeds
-from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.trial import Sighting, Trial
@@ -59,14 +58,15 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
     """A journey has no tier. It may be out for as long as any service that the target disturbs."""
     fault = trial.fault
     for requests in (each for each in trial.requests if each.journey and trial.failures(each)):
-        outage_s = outages.failing_s(trial.calls(requests))
+        outage = compute_outage(trial.calls(requests))
+        outage_s = outage.proven_s
         for target in fault.targets:
             if not explained.isdisjoint(affected := application.affected(fault, target)):
                 continue
             cells = [application.cell(Subject(name, scenario)) for name in affected]
             limits = [inf if cell.allowed_s is None else cell.allowed_s for cell in cells if cell]
             limit_s = max(limits, default=inf)
-            if exceeds(limit_s, proven_s=outage_s, failed=len(trial.failures(requests))):
+            if outage.exceeds(limit_s):
                 evidence = f"{requests.name} fails for {outage_s:.1f} s if {scenario.traits.condition}"
                 yield Sighting(
                     weakness=_weakness(

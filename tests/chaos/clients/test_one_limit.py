@@ -5,10 +5,11 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.chaos.checks.probe_results import evaluate_outage
+from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.outage import compute_outage
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.result import FAIL, PASS, Verdict, timestamp
 from evenkeel.model.impact.outage_limit import OutageLimit
 
@@ -26,3 +27,12 @@ def test_probes_and_other_calls_agree_on_a_limit(limit_s: float, failures: int, 
     as_probes = evaluate_outage(TARGET, outage, OutageLimit(limit_s), timestamp, stops=False, cut_short=False)
     as_calls = outages.measure("app", calls, period, 10, limit_s=limit_s, timeout_s=1)
     assert (as_probes.verdict, as_calls.verdict) == (verdict, verdict)
+
+
+@pytest.mark.parametrize("pattern", ["x" * 30, "x.." * 10, "xx....." * 6, "x.x.x....x.x.x", "xx" + "." * 60 + "xxx"])
+def test_probes_and_other_calls_agree_on_the_length_of_an_outage(pattern: str) -> None:
+    outcomes = [Outcome.REFUSED if mark == "x" else Outcome.OK for mark in f"...{pattern}..."]
+    probes = [Sample.of("app", n, n / 10, n / 10, n / 10, outcome) for n, outcome in enumerate(outcomes)]
+    calls = [Call(probe.name, probe.start, probe.duration_s, probe.error) for probe in probes]
+    measured = compute_outage(probes, TARGET.interval_s), compute_outage(probes), compute_outage(calls)
+    assert len({(round(outage.proven_s, 3), len(outage.windows)) for outage in measured}) == 1

@@ -14,12 +14,12 @@ from evenkeel.base import profile
 from evenkeel.base.result.matrix import Basis, Cell, Dependency, Effect, Matrix, Row, Scenario, Strength
 from evenkeel.base.result.measurement import with_measurements
 from evenkeel.base.result.model import State
+from evenkeel.chaos.checks import series
 from evenkeel.chaos.checks.attribution import find_disruptions
-from evenkeel.chaos.clients.prober import series
+from evenkeel.chaos.checks.series import Series
+from evenkeel.chaos.clients.outages import Interval, compute_outage
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.outage import Interval, compute_outage
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
-from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation, Subject, period_of, results
 from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, timestamp

@@ -7,9 +7,9 @@ from random import Random
 
 import pytest
 
+from evenkeel.chaos.checks.series import Series
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
-from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.clients.probes.merging import Merger, Witness
 
 TARGET = Target(name="service shop/web", url="http://10.0.0.1", interval_s=0.1)

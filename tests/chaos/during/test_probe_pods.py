@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.timing.waiting import wait_until
+from evenkeel.chaos.checks.series import Series
 from evenkeel.chaos.clients.prober import sample
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.clients.probes import probe_pods
 from evenkeel.chaos.clients.probes.probe_pods import ProbePods
 from evenkeel.chaos.clients.probes.user_probes import ProbeError

@@ -15,10 +15,10 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.ports import free_port
+from evenkeel.chaos.clients.outages import compute_outage, find_stalls
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.chaos.clients.prober.outage import compute_outage, find_stalls
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from tests.chaos.fake_kubelet import ARCHITECTURE, FakeDns
 

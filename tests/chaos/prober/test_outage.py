@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from evenkeel.chaos.clients.prober.outage import (
+from evenkeel.chaos.clients.outages import (
     NOT_SENT_REASON,
     REFERENCE_FAILED,
     RESOLUTION_S,

@@ -17,9 +17,9 @@ import msgspec
 import psutil
 import pytest
 
+from evenkeel.chaos.clients.outages import compute_outage, find_stalls
 from evenkeel.chaos.clients.prober.config import Config, Target
 from evenkeel.chaos.clients.prober.http import CACHE_HIT_HEADER_PATTERN
-from evenkeel.chaos.clients.prober.outage import compute_outage, find_stalls
 from evenkeel.chaos.clients.prober.prober import Prober, ProberError
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample, SamplesError, read
 from tests.chaos.prober.local_server import LocalServer

@@ -12,6 +12,7 @@ import pytest
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.chaos.clients.functions.journeys import JourneyError, Settlement
+from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history import pod_lives
@@ -186,7 +187,7 @@ def test_a_rollback_after_the_pause_does_not_prolong_the_outage_at_any_rate(rate
     while outages.may_relapse(calls):
         send("", 1)
     send("status 503", 12 * rate)
-    assert outages.failing_s(calls) <= 12
+    assert compute_outage(calls).proven_s <= 12
 
 
 @pytest.mark.parametrize(("broken", "polls"), [(set(), 3), ({WEB}, 1)], ids=["may recover", "given up"])

@@ -13,7 +13,7 @@ from typer.testing import CliRunner
 
 from evenkeel.base.result.model import Control, State
 from evenkeel.base.result.plan import PlanResult
-from evenkeel.chaos.checks import probe_results
+from evenkeel.chaos.clients.outages import Outage
 from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.experiment.replay import replay
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Verdict
@@ -69,7 +69,7 @@ def test_the_recordings_give_the_results_of_their_live_run(directory: Path) -> N
 
 
 def test_a_broken_check_fails_the_replay(directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(probe_results, "exceeds", lambda limit_s, proven_s, failed: proven_s >= limit_s)
+    monkeypatch.setattr(Outage, "exceeds", lambda outage, limit_s: outage.proven_s >= limit_s)
     live, replayed = live_and_replayed(directory)
     assert replayed != live
 

@@ -84,6 +84,10 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
     outcome: Outcome
     status: int
 
+    @property
+    def due(self) -> float:
+        return self.scheduled
+
     @classmethod
     def of(cls, name: str, seq: int, due: float, start: float, end: float, outcome: Outcome, status: int = 0) -> Sample:
         """Return the sample of a probe that was sent at `start` and had its outcome at `end`."""

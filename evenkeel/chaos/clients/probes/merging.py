@@ -12,14 +12,14 @@ from math import floor, inf
 
 from msgspec.structs import replace
 
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.outage import (
+from evenkeel.chaos.clients.outages import (
     SUCCESS_THRESHOLD,
     Interval,
     find_stalls,
     inconclusive_reason,
     merge_intervals,
 )
+from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Recording, Sample
 
 MARGIN_S = 5.0  # how long before and after a sign of trouble a pod's failures may be its own

@@ -11,6 +11,7 @@ from evenkeel.base.profile import matches_any_glob
 from evenkeel.base.profile.fields import Traffic
 from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import Locust, LocustfileError
 from evenkeel.chaos.clients.traffic.recording import (
@@ -138,7 +139,7 @@ class UserTraffic:
         timeout_s = self._traffic.timeout_s
         return max(
             (
-                (outages.failing_s(outages.split(requests, since, timeout_s)[1]), name)
+                (compute_outage(outages.split(requests, since, timeout_s)[1]).proven_s, name)
                 for name, requests in self._evaluated(self._locust.recording()).items()
             ),
             default=(0.0, ""),
@@ -163,7 +164,7 @@ class UserTraffic:
             return False
         for requests in self._evaluated(recording).values():
             affected = outages.split(requests, since, timeout_s)[1]
-            if self.limit_s is not None and outages.failing_s(affected) > self.limit_s:
+            if self.limit_s is not None and compute_outage(affected).proven_s > self.limit_s:
                 continue
             if outages.is_failing(affected, recording.until, EPISODE_GAP_S):
                 return False

@@ -10,7 +10,7 @@ from evenkeel.chaos.checks.history import ClusterEvents, EdgeEvents, History, Pr
 from evenkeel.chaos.checks.record import ExperimentRecord, Stop
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients import access
-from evenkeel.chaos.clients.prober.outage import RESOLUTION_S
+from evenkeel.chaos.clients.outages import RESOLUTION_S
 from evenkeel.chaos.clients.prober.sample import Recording, SamplesError
 from evenkeel.chaos.experiment.conclusion import observations
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun

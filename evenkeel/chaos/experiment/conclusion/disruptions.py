@@ -15,10 +15,10 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.attribution import Causes, Disruption, Kind
 from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.checks.record import ExperimentRecord
+from evenkeel.chaos.checks.series import Series
 from evenkeel.chaos.checks.verdict import decide
+from evenkeel.chaos.clients.outages import Interval, Window, overlap
 from evenkeel.chaos.clients.prober import config
-from evenkeel.chaos.clients.prober.outage import Interval, Window, overlap
-from evenkeel.chaos.clients.prober.series import Series
 from evenkeel.chaos.history.cluster_history import SETTLE_S
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Proof, Result, Target
 from evenkeel.model.impact.columns import SCENARIOS

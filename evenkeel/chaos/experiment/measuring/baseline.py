@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.prober.outage import Interval, last_healthy_interval
+from evenkeel.chaos.clients.outages import Interval, last_healthy_interval
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import Recording, Sample, conclusive
 from evenkeel.chaos.clients.probes import network_policy

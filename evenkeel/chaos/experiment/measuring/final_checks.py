@@ -9,7 +9,7 @@ from evenkeel.chaos.clients.data import history, readback
 from evenkeel.chaos.clients.data.history import HistoryError
 from evenkeel.chaos.clients.data.system import DataError, display_url
 from evenkeel.chaos.clients.data.writer import Writer
-from evenkeel.chaos.clients.prober.outage import Interval
+from evenkeel.chaos.clients.outages import Interval
 from evenkeel.chaos.clients.prober.sample import Sample, SamplesError
 from evenkeel.chaos.clients.probes import api_writes
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun

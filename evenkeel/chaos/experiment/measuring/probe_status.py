@@ -9,8 +9,8 @@ from itertools import pairwise
 
 from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.chaos.checks import ongoing_outages
+from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD
 from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
-from evenkeel.chaos.clients.prober.outage import SUCCESS_THRESHOLD
 from evenkeel.chaos.clients.prober.sample import Recording, Sample, SamplesError, conclusive
 from evenkeel.chaos.experiment.measuring import clients
 from evenkeel.chaos.experiment.measuring.measurement import Measurement

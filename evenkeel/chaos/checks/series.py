@@ -10,8 +10,7 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from evenkeel.base.result.model import BUCKET_S, Bucket
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.outage import (
+from evenkeel.chaos.clients.outages import (
     SUCCESS_THRESHOLD,
     Interval,
     MeasurementGap,
@@ -22,6 +21,7 @@ from evenkeel.chaos.clients.prober.outage import (
     merge_intervals,
     overlap,
 )
+from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Sample, conclusive
 from evenkeel.chaos.history.latency import timeline
 
@@ -150,4 +150,7 @@ def _joined(first: Window, second: Window) -> Window:
         error_bar=first.error_bar + second.error_bar,
         at_least=first.at_least + second.at_least,
         failed=first.failed + second.failed,
+        bursts=first.bursts + second.bursts - 1,
+        last_failed=second.last_failed,
+        position=Interval(first.position.start, second.position.end),
     )
