@@ -29,7 +29,7 @@ from evenkeel.chaos.clients.prober import sample
 from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import MAX_LAG_S
-from evenkeel.chaos.clients.probes.probe_pods import ProbePods
+from evenkeel.chaos.clients.probes.supervision import Supervisor
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.experiment.conclusion.disruptions import (
     POD_SAMPLES_FILE,
@@ -78,7 +78,7 @@ class ObservedBlock:
         self.disruptions: Sequence[Disruption] = ()
         self._follower = Follower(Rest.for_cluster(plan.cluster), ClusterHistory(plan.selectors), nodes=plan.sees_nodes)
         self._prober: Prober | None = None
-        self._pods: ProbePods | None = None
+        self._pods: Supervisor | None = None
         self._clients = ExitStack()
         self._clock = Clock()
         self._since = self._suspended_s = 0.0
@@ -98,7 +98,7 @@ class ObservedBlock:
             self._clients.callback(self._follower.stop)
             self._follower.start()
             if inside := [subject.target for subject in subjects if subject.inside]:
-                self._pods = ProbePods(
+                self._pods = Supervisor(
                     cluster, inside, directory / POD_SAMPLES_FILE, self._nodes, self.plan.applications
                 )
                 self._clients.callback(self._pods.remove)
@@ -211,7 +211,7 @@ class ObservedBlock:
             yield Check(name=GAP_CHECK, verdict=UNKNOWN, message=message, affects_verdict=False)
 
 
-def _read(source: Prober | ProbePods | None, series: Sequence[Series], name: str) -> Iterator[str]:
+def _read(source: Prober | Supervisor | None, series: Sequence[Series], name: str) -> Iterator[str]:
     """Add the samples of `source` to the series of its targets, and yield the reasons why some may be missing."""
     if source is None:
         return

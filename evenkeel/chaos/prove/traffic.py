@@ -18,8 +18,9 @@ from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import network_policy, placements, routes, served, service_requests, startup
+from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S
 from evenkeel.chaos.clients.probes.served import Sent
-from evenkeel.chaos.clients.probes.service_requests import HANG_S, LIFETIME_S, WARM_UP_S, Sender
+from evenkeel.chaos.clients.probes.service_requests import HANG_S, WARM_UP_S, Sender
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context import application as workloads

@@ -86,13 +86,14 @@ class SafetySession:
     def holding(self, rollbacks: Iterable[Rollback]) -> Iterator[None]:
         """Record rollbacks that the experiments within a `with` statement leave alone, and run them at its end.
 
-        One that fails is left to the end of the session. Raises `JournalError`.
+        One that fails is left to the next clean-up. Raises `JournalError`.
         """
         held = frozenset(self.journal.record("", each) for each in rollbacks)
         self._shared |= held
         try:
             yield
         finally:
+            self._shared -= held
             others = frozenset(entry.id for entry in self.journal.entries()) - held
             heal(self.journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, keep=others)
 

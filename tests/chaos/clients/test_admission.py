@@ -14,10 +14,12 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import client, placements, routes, startup
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError, resources_within
+from evenkeel.chaos.clients.probes.probe_pods import ProbePods
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.safety import safety_session
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest, RestError
 from tests.chaos.advice import advised_policies
@@ -142,16 +144,13 @@ def test_a_sidecar_that_is_never_ready_is_named_and_its_pod_removed(
             body["spec"]["containers"].append({"name": "slow-proxy"})
         return ""
 
-    def make_client(placement: placements.Placement) -> Client:
-        assert placement is first, "another architecture would not help"
-        return Client(context.rest, "run", placement, [routes.DNS_TARGET])
-
     monkeypatch.setattr(client, "START_TIMEOUT_S", 0.5)
     monkeypatch.setattr(client, "SIDECAR_TIMEOUT_S", 0.0)
     api.admit = inject
     first = placements.find(context.rest, ())[0]
-    with pytest.raises(RestError, match="slow-proxy"):
-        startup.start_pods(context, make_client, [first, placements.Placement(first.name, "", "other", "")], 1, 60)
+    pods = ProbePods(context, safety_session.for_cluster(context.cluster), [routes.DNS_TARGET])
+    with pytest.raises(RestError, match="slow-proxy"):  # another architecture would not help, and is not tried
+        pods.start([first, placements.Placement(first.name, "", "other", "")], 1)
     assert api.list_objects(OWN_PODS) == []
 
 

@@ -13,8 +13,8 @@ from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.checks.series import Series
 from evenkeel.chaos.clients.prober import sample
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.probes import probe_pods
-from evenkeel.chaos.clients.probes.probe_pods import ProbePods
+from evenkeel.chaos.clients.probes import supervision
+from evenkeel.chaos.clients.probes.supervision import Supervisor
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.history.cluster_history import NodeState
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
@@ -27,7 +27,7 @@ pytestmark = pytest.mark.integration(waits=True)
 @dataclass
 class Rig:
     api: FakeApi
-    pods: ProbePods
+    pods: Supervisor
     target: Target
     nodes: dict[str, NodeState]
 
@@ -54,7 +54,7 @@ def rig(api: FakeApi, kubelet: FakeKubelet, state: Path, tmp_path: Path) -> Iter
     cluster = KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake")
     # A connect succeeds also while the fake API responds with errors.
     target = Target(name="web", url=api.url.replace("http", "tcp"), interval_s=0.1, from_profile=True)
-    pods = ProbePods(cluster, [target], tmp_path / "samples", lambda: dict(nodes))
+    pods = Supervisor(cluster, [target], tmp_path / "samples", lambda: dict(nodes))
     try:
         yield Rig(api, pods, target, nodes)
     finally:
@@ -68,7 +68,7 @@ def test_pods_leave_a_cordoned_node_without_a_gap(rig: Rig) -> None:
     drained = next(iter(rig.running().values()))
     rig.nodes[drained] = NodeState(cordoned=True, ready=True)
     assert wait_until(lambda: drained not in rig.running().values(), 30)
-    assert len(set(rig.running().values())) == probe_pods.POD_COUNT
+    assert len(set(rig.running().values())) == supervision.POD_COUNT
     rig.finish(series)
     assert (series.windows, series.holes) == ([], [])
 
@@ -77,7 +77,7 @@ def test_the_loss_of_all_pods_is_a_gap_until_new_ones_run(rig: Rig, kubelet: Fak
     series = rig.start()
     for name in rig.running():
         kubelet.kill(name)
-    assert wait_until(lambda: len(rig.pods.clients()) > probe_pods.POD_COUNT, 30)
+    assert wait_until(lambda: len(rig.pods.clients()) > supervision.POD_COUNT, 30)
     rig.finish(series)
     [gap] = series.holes
     assert series.windows == []
@@ -103,7 +103,7 @@ def test_a_missing_permission_is_refused_before_anything_is_created(rig: Rig) ->
 
 @pytest.mark.nightly(part="standalone")
 def test_old_pods_are_renewed_and_their_samples_freed(rig: Rig, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(probe_pods, "RENEW_AFTER_S", 30.0)
+    monkeypatch.setattr(supervision, "RENEW_AFTER_S", 30.0)
     series = rig.start()
     first = rig.running()
     time.sleep(29)
@@ -111,4 +111,4 @@ def test_old_pods_are_renewed_and_their_samples_freed(rig: Rig, monkeypatch: pyt
     assert wait_until(lambda: not first.keys() & rig.running().keys(), 30)
     rig.finish(series)
     assert series.holes == []
-    assert sum("/secrets/" in path for path in rig.api.objects) == probe_pods.POD_COUNT
+    assert sum("/secrets/" in path for path in rig.api.objects) == supervision.POD_COUNT

@@ -32,7 +32,6 @@ from evenkeel.chaos.clients.probes import mesh, network_policy, pod_manifest, ro
 from evenkeel.chaos.clients.probes.placements import Placement
 from evenkeel.chaos.clients.probes.pod_manifest import CONTAINER
 from evenkeel.chaos.safety import run_namespace
-from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.preflight import allow
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
@@ -325,12 +324,6 @@ def _make_evictable(pod: dict[str, Any], config_map: Object) -> None:
     pod["metadata"]["ownerReferences"] = [owner | {"controller": True}]
     pod["metadata"]["annotations"] |= {"cluster-autoscaler.kubernetes.io/safe-to-evict": "true"}
     pod["spec"]["terminationGracePeriodSeconds"] = 0
-
-
-def record_removal(journal: Journal, cluster: Cluster, run: str, targets: Sequence[Target], namespace: str) -> None:
-    """Record the removal of all that a run's clients create for `targets`. Raises `JournalError`."""
-    for removal in removals(cluster, run, targets, namespace):
-        journal.record("", removal)
 
 
 def removals(cluster: Cluster, run: str, targets: Sequence[Target], namespace: str) -> Iterator[Rollback]:

@@ -1,275 +1,98 @@
-"""Keeps probe pods running on several nodes while those are drained, restarted and replaced.
-
-The pods go on while the API is down, and their logs are read afterwards. A log that falls behind the others shows that
-its pod was evicted, has ended or is cut off, whichever it is: another pod takes its place.
-"""
+"""Creates and removes probe pods. The journal has their removal before the first one exists."""
 
 from __future__ import annotations
 
 import secrets
-import threading
-import time
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import closing, suppress
-from dataclasses import dataclass, field
-from math import inf
-from pathlib import Path
+from collections.abc import Sequence
+from contextlib import ExitStack
 
-from evenkeel.base.timing.waiting import wait_until
-from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Writer
-from evenkeel.chaos.clients.probes import client, placements, startup
-from evenkeel.chaos.clients.probes.client import FINAL_LOG_READ_TIMEOUT_S, MAX_LAG_S, Client
-from evenkeel.chaos.clients.probes.merging import MARGIN_S, PERIOD_S, Merger, Witness
-from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError
-from evenkeel.chaos.clients.probes.user_probes import ProbeError
-from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.clients.probes import placements, startup
+from evenkeel.chaos.clients.probes.client import Client, removals
+from evenkeel.chaos.clients.probes.placements import Placement
+from evenkeel.chaos.clients.probes.pod_manifest import SETTINGS_ADVICE, KeptOutError
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.history.cluster_history import NodeState
-from evenkeel.chaos.safety import preflight, run_namespace, safety_session
-from evenkeel.chaos.safety.guard import GuardError
-from evenkeel.chaos.safety.journal import JournalError
-from evenkeel.chaos.safety.lease import LeaseBusyError
-from evenkeel.chaos.safety.state import StateError
-from evenkeel.kube.artifacts.tools import ArtifactError
-from evenkeel.kube.clusters.cluster import Cluster, ClusterError
-from evenkeel.kube.rest import Rest
+from evenkeel.chaos.safety.safety_session import SafetySession
+from evenkeel.kube.rest import RestError
 
-POD_COUNT = 3  # two are left while one is being replaced
-POLL_S = 1.0
-READ_TIMEOUT_S = 5.0  # a log is long after an outage of the API
-GIVE_UP_S = 10.0  # for a log to catch up with the others
-RETRY_S = 5.0  # between two searches for a node, each of which lists all nodes
 LIFETIME_S = 3600.0  # a pod then ends by itself, even if nobody is left to remove it
-RENEW_AFTER_S = LIFETIME_S / 2
-
-
-@dataclass(eq=False)
-class _Pod:
-    client: Client
-    created: float = field(default_factory=time.monotonic)
-    witness: Witness = field(default_factory=Witness)
-    first_read: float = inf  # the time of its newest line when its log was first read
-    behind_since: float = inf
-    retired: bool = False
-    deleted: bool = False
-
-    @property
-    def reported_s(self) -> float:
-        """For how long its log was seen to grow. Until it has, the pod's clock is not known."""
-        return self.client.last_line_at - self.first_read
-
-    @property
-    def is_starting(self) -> bool:
-        return self.reported_s < POLL_S / 2
-
-    def retire(self) -> None:
-        self.retired = True
-        self.client.stop()
-        self.witness.doubt(max(self.client.last_line_at, self.created), inf)
+MAX_FAILED_NODES = 3  # the cause is then not the node
 
 
 class ProbePods:
-    """The probe pods of one observation. Their merged samples go to the file `path`."""
+    """Pods that all send the same requests, until `close`. Blocks may come and go meanwhile."""
 
-    def __init__(
-        self,
-        cluster: Cluster,
-        targets: Sequence[Target],
-        path: Path,
-        nodes: Callable[[], Mapping[str, NodeState]],
-        applications: Sequence[Application] = (),
-    ) -> None:
-        """Prepare without changing anything. `nodes` returns the current state of the nodes by their names."""
-        self.path = path
-        self.ended_early = ""  # why the pods were no longer looked after
-        self._cluster = cluster
-        self._rest = Rest.for_cluster(cluster)
-        self._context = ExperimentContext(cluster, self._rest, applications)
-        self._namespaces: set[str] = set()  # those whose clean-up is in the journal
+    def __init__(self, context: ExperimentContext, session: SafetySession, targets: Sequence[Target]) -> None:
+        self.clients: list[Client] = []
+        self._context = context
+        self._session = session
         self._targets = targets
-        self._nodes = nodes
-        self._run = f"observation-{secrets.token_hex(3)}"
-        self._slowest_s = max(target.interval_s + target.timeout_s for target in targets)
-        self._pods: list[_Pod] = []
-        self._failed: dict[str, float] = {}  # when a node last lost a pod for no known reason
-        self._searched = -inf
-        self._merged_until = time.monotonic()
-        self._merger = Merger(targets, self._merged_until)
-        self._until = inf
-        self._stopped = threading.Event()
-        self._thread = threading.Thread(target=self._look_after, name="probe-pods", daemon=True)
+        self._id = f"probes-{secrets.token_hex(4)}"
+        self._namespaces: set[str] = set()  # those whose clean-up is in the journal
+        self._removal = ExitStack()
 
-    def start(self) -> None:
-        """Record the removal of the pods in the journal, create them, and wait for their first samples.
+    def start(self, candidates: Sequence[Placement], count: int) -> list[Client]:
+        """Return at least one and up to `count` running pods, on the first nodes where they work.
 
         Raises:
-            ProbeError: A permission is missing, another run is in progress, or no pod starts.
-            ClusterError: A request failed.
+            RestError: None starts. The errors of `create` are raised too.
         """
-        confidential = any(target.from_profile for target in self._targets)
-        needed = [*run_namespace.PERMISSIONS, *client.PERMISSIONS, *(client.SECRET_PERMISSIONS if confidential else ())]
-        if refusals := preflight.require_permissions(self._rest, [*needed, *run_namespace.permissions(self._rest)]):
-            missing = ", ".join(refusal.observed for refusal in refusals)
-            raise ProbeError(f"--probe-pods: this account {missing}; grant that, or use probes that have a `url`")
-        try:
-            session = safety_session.for_cluster(self._cluster)
-            session.acquire_lease(self._rest)  # or another run would delete the namespace when it ends
-            session.guard.check()
-            self._replenish(self._nodes(), time.monotonic())
-        except (GuardError, JournalError, StateError, LeaseBusyError, ArtifactError) as error:
-            raise ProbeError(f"--probe-pods: {error}") from error
-        first = list(self._pods)
-        if not first:
-            architectures = " or ".join(inside.architectures())
-            raise ProbeError(f"--probe-pods needs a Linux node with {architectures} that is Ready and not cordoned")
-        self._thread.start()
-        wait_until(lambda: not any(pod.is_starting for pod in first), first[0].client.start_timeout_s - MAX_LAG_S)
-        if all(pod.is_starting for pod in first):
-            probe = first[0].client
-            state = f"on {probe.node} it is {probe.describe(probe.read_pod())}"
-            advice = startup.network_advice(self._context, probe.placement) or "See the events of its namespace"
-            raise ProbeError(f"no probe pod reported in time: {state}. {advice}")
-
-    def clients(self) -> list[Client]:
-        """Return the client of each pod that runs."""
-        return [pod.client for pod in self._pods if not pod.retired and not pod.is_starting]
-
-    def finish(self, until: float) -> None:
-        """Complete the samples file up to the monotonic time `until`, as far as the logs can be read."""
-        self._until = until
-
-        def arrived() -> list[bool]:
-            return [pod.client.last_line_at > until + self._slowest_s for pod in self._pods if not pod.retired]
-
-        if self._thread.is_alive() and wait_until(lambda: any(arrived()), self._slowest_s + FINAL_LOG_READ_TIMEOUT_S):
-            wait_until(lambda: all(arrived()), MAX_LAG_S)
-        self._stop()
-
-    def remove(self) -> None:
-        """Remove all that was created. What can't be removed now is left to the watchdog. It may be called again."""
-        self._stop()
-        safety_session.end(self._cluster)
-
-    def _stop(self) -> None:
-        self._stopped.set()
-        if self._thread.is_alive():
-            self._thread.join()
-        for pod in self._pods:
-            pod.retire()
-
-    def _look_after(self) -> None:
-        try:
-            with closing(Writer(self.path, self._targets)) as writer:
-                while not self._stopped.wait(POLL_S / 2):
-                    self._step(writer)
-                for pod in self._pods:
-                    if pod.client.last_line_at < self._until:
-                        pod.retire()
-                self._merge(writer, min(self._until, time.monotonic()))
-                writer.end()
-        except Exception as error:  # the rest of the observation goes on, and reports this
-            self.ended_early = f"{type(error).__name__}: {error}"
-            for pod in self._pods:
-                pod.retire()
-
-    def _step(self, writer: Writer) -> None:
-        nodes, now = self._nodes(), time.monotonic()
-        self._examine(nodes, now)
-        self._retire_spare(nodes, now)
-        # What is written can't be doubted later, so it stays behind the slowest log.
-        read = [pod.client.last_line_at for pod in self._pods if not pod.retired and not pod.is_starting]
-        settled = min(min(read, default=-inf) - 2 * MARGIN_S - self._slowest_s, self._until)
-        if settled >= self._merged_until + PERIOD_S:
-            self._merge(writer, settled - (settled - self._merged_until) % PERIOD_S)
-        if self._until == inf:
-            with suppress(ClusterError, ArtifactError):  # the time without pods becomes a gap
-                self._replenish(nodes, now)
-        with suppress(ClusterError):  # the next step tries again
-            for pod in self._pods:
-                if pod.retired and not pod.deleted:
-                    pod.client.delete()
-                    pod.deleted = True
-        useful_after = self._merged_until
-        self._pods = [pod for pod in self._pods if not pod.deleted or pod.client.last_line_at > useful_after]
-
-    def _examine(self, nodes: Mapping[str, NodeState], now: float) -> None:
-        """Doubt the pods that are in trouble, and give up those that stay in it."""
-        active = [pod for pod in self._pods if not pod.retired]
-        newest = max((pod.client.last_line_at for pod in active), default=-inf)
-        for pod in active:
-            name, read = pod.client.node, pod.client.last_line_at
-            node = nodes.get(name)
-            if read > -inf:
-                pod.first_read = min(pod.first_read, read)
-            behind = not pod.is_starting and newest - read > MAX_LAG_S
-            pod.behind_since = min(pod.behind_since, now) if behind else inf
-            if behind:
-                pod.witness.lagged(read, now)
-            if node is None or not node.ready:
-                pod.witness.doubt(max(read, pod.created), now)
-            overdue = pod.is_starting and now - pod.created > pod.client.start_timeout_s
-            if (behind or overdue) and node is not None and node.in_service:
-                self._failed = {other: at for other, at in self._failed.items() if other in nodes} | {name: now}
-            if overdue or now - pod.behind_since > GIVE_UP_S:
-                pod.retire()
-
-    def _fit(self, nodes: Mapping[str, NodeState], now: float) -> list[_Pod]:
-        """Return the pods that need no replacement, the oldest first."""
-        return [
-            pod
-            for pod in self._pods
-            if not pod.retired and now - pod.created < RENEW_AFTER_S
-            if pod.client.node in nodes and nodes[pod.client.node].in_service
-            if pod.is_starting or now - pod.client.last_line_at <= MAX_LAG_S
-        ]
-
-    def _retire_spare(self, nodes: Mapping[str, NodeState], now: float) -> None:
-        """Retire the pods whose replacements have reported for a while."""
-        kept: dict[str, _Pod] = {}
-        for pod in self._fit(nodes, now):
-            if pod.reported_s > MARGIN_S and len(kept) < POD_COUNT:
-                kept.setdefault(pod.client.node, pod)
-        for pod in self._pods:
-            if pod not in kept.values() and (pod.client.node in kept or len(kept) == POD_COUNT):
-                pod.retire()
-
-    def _replenish(self, nodes: Mapping[str, NodeState], now: float) -> None:
-        """Create the missing pods, never on a node that is being drained. Raises `ClusterError` or `ArtifactError`."""
-        occupied = {pod.client.node for pod in self._fit(nodes, now)}
-        free = {name for name, node in nodes.items() if node.in_service} - occupied
-        missing = POD_COUNT - len(occupied)
-        if missing <= 0 or not free or now < self._searched + RETRY_S:
-            return
-        self._searched = now
-        candidates = [each for each in placements.candidates(self._context, ()) if each.name in free]
-        candidates.sort(key=lambda each: self._failed.get(each.name, -inf))
-        # Nodes with similar names tend to be drained together.
-        for placement in candidates[:: max(1, len(candidates) // missing)][:missing]:
-            if placement.namespace not in self._namespaces:
-                journal = safety_session.for_cluster(self._cluster).journal
-                client.record_removal(journal, self._cluster, self._run, self._targets, placement.namespace)
-                self._namespaces.add(placement.namespace)
-            pod = _Pod(Client(self._rest, self._run, placement, self._targets))
-            self._pods = [*self._pods, pod]
+        problems: dict[str, str] = {}
+        finished_nodes: set[str] = set()
+        while (
+            candidates and (running := len(self.clients)) < count and len(finished_nodes) < running + MAX_FAILED_NODES
+        ):
+            tried = placements.best(candidates, count - running)
             try:
-                pod.client.create_pod(LIFETIME_S, evictable=True)
+                for placement in tried:
+                    self.create(placement)
             except KeptOutError:
-                self._pods = self._pods[:-1]
-                if not self._pods:
+                count = len(self.clients)  # a quota may have room for only one
+                if not count:
                     raise
-                return  # a quota may have room for fewer
-            except ClusterError:
-                pod.retire()  # some of its objects may exist
-                raise
-            pod.client.start(POLL_S, READ_TIMEOUT_S)
+            for client in self.clients[running:]:
+                if problem := client.wait_until_running():
+                    problems[client.node] = problem
+                    self.delete(client)
+                    startup.require_mesh_access(self._context, client, problem)
+                if not client.may_have_wrong_architecture:
+                    finished_nodes.add(client.node)
+            candidates = [other for other in candidates if other not in tried and other.name not in finished_nodes]
+        if not self.clients:
+            reasons = "; ".join(f"on {node} it is {problem}" for node, problem in problems.items())
+            advice = f"See the events of its namespace, and {SETTINGS_ADVICE}"
+            raise RestError(f"no probe pod starts: {reasons or 'no node can run one'}. {advice}")
+        return self.clients
 
-    def _merge(self, writer: Writer, until: float) -> None:
-        recordings = [(pod.witness, pod.client.recording()) for pod in self._pods if not pod.is_starting]
-        for sample in self._merger.merge(recordings, until):
-            writer.add(sample)
-        writer.flush()
-        self._merged_until = until
-        for pod in self._pods:
-            pod.client.forget(until - self._slowest_s)
+    def create(self, placement: Placement, *, evictable: bool = False) -> Client:
+        """Create one pod without waiting for it. After a failed request it is in `clients`, because it may exist.
+
+        Raises:
+            KeptOutError: A policy of the cluster keeps it out.
+            RestError: A request failed.
+            ArtifactError: The prober can't be built.
+            JournalError: Its removal can't be recorded.
+        """
+        if placement.namespace not in self._namespaces:
+            rollbacks = removals(self._context.cluster, self._id, self._targets, placement.namespace)
+            self._removal.enter_context(self._session.holding(rollbacks))
+            self._namespaces.add(placement.namespace)
+        client = Client(self._context.rest, self._id, placement, self._targets)
+        self.clients.append(client)
+        try:
+            client.create_pod(LIFETIME_S, evictable=evictable)
+        except KeptOutError:
+            self.clients.remove(client)
+            raise
+        return client
+
+    def delete(self, client: Client) -> None:
+        """Delete one pod. Raises `RestError`."""
+        client.delete()
+        self.clients.remove(client)
+
+    def close(self) -> None:
+        """Remove all pods. Their samples stay readable, and a second call does nothing."""
+        with self._removal:
+            for client in self.clients:
+                client.stop()

@@ -9,8 +9,7 @@ from __future__ import annotations
 import secrets
 import time
 from collections.abc import Collection, Iterator, Sequence
-from contextlib import ExitStack, contextmanager
-from functools import partial
+from contextlib import ExitStack, closing, contextmanager
 from http import HTTPStatus
 from itertools import chain
 from math import inf
@@ -28,8 +27,9 @@ from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import ON_PORT, Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample, conclusive
-from evenkeel.chaos.clients.probes import client, placements, routes, startup, user_probes
+from evenkeel.chaos.clients.probes import placements, routes, startup, user_probes
 from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S, ProbePods
 from evenkeel.chaos.clients.probes.served import LOGIN_PAGE, Sent
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.clients.traffic.outages import RESOLUTION_S
@@ -46,7 +46,6 @@ SESSION_INTERVAL_S = 0.5
 MAX_INTERVAL_S = RESOLUTION_S / 2  # of new connections; with fewer, every pause between two might hide an outage
 TRIAL_S = 1.5  # for which a request that nobody has defined must succeed before it is used
 WARM_UP_S = 60.0  # for which a service with new containers may keep failing, before that counts as lasting
-LIFETIME_S = 3600.0  # the pods then end by themselves
 POLL_S = 0.5
 READ_TIMEOUT_S = 5.0
 KEPT_ALIVE = " (kept alive)"
@@ -312,38 +311,31 @@ def sending(context: ExperimentContext, targets: Sequence[Target], avoided: Coll
     """
     patient = [replace(target, timeout_s=HANG_S) for target in targets]
     from_pods = [target for target in patient if not target.outside]
-    run = f"requests-{secrets.token_hex(3)}"
     candidates = placements.candidates(context, avoided) if from_pods else []
     with ExitStack() as stack:
-        if candidates:
-            session = safety_session.for_cluster(context.cluster)
-            session.acquire_lease(context.rest)
-            removals = client.removals(context.cluster, run, from_pods, candidates[0].namespace)
-            stack.enter_context(session.holding(removals))
-            session.guard.check()
         parts = [from_pods[at : at + inside.MAX_TARGETS] for at in range(0, len(from_pods), inside.MAX_TARGETS)]
-        pods = [stack.enter_context(_pod(context, run, part, candidates)) for part in parts]
+        pods = [stack.enter_context(_pod(context, part, candidates)) for part in parts]
         from_here = [target for target in patient if target.outside]
-        yield Sender(targets, pods, stack.enter_context(_prober(context, run, from_here)) if from_here else None)
+        yield Sender(targets, pods, stack.enter_context(_prober(context, from_here)) if from_here else None)
 
 
 @contextmanager
 def _pod(
-    context: ExperimentContext, run: str, targets: Sequence[Target], candidates: Sequence[placements.Placement]
+    context: ExperimentContext, targets: Sequence[Target], candidates: Sequence[placements.Placement]
 ) -> Iterator[Client]:
-    make_client = partial(Client, context.rest, run, targets=targets)
-    [pod] = startup.start_pods(context, make_client, candidates, 1, LIFETIME_S)
-    pod.start(POLL_S, READ_TIMEOUT_S)
-    try:
+    session = safety_session.for_cluster(context.cluster)
+    session.acquire_lease(context.rest)
+    session.guard.check()
+    with closing(ProbePods(context, session, targets)) as pods:
+        [pod] = pods.start(candidates, 1)
+        pod.start(POLL_S, READ_TIMEOUT_S)
         startup.check_network(context, pod)
         yield pod
-    finally:
-        pod.stop()
 
 
 @contextmanager
-def _prober(context: ExperimentContext, run: str, targets: list[Target]) -> Iterator[Prober]:
-    file = state_directory() / "samples" / f"{run}.samples"
+def _prober(context: ExperimentContext, targets: list[Target]) -> Iterator[Prober]:
+    file = state_directory() / "samples" / f"requests-{secrets.token_hex(3)}.samples"
     config = Config(targets=targets, samples=str(file), api=access.endpoint(context), max_duration_s=LIFETIME_S)
     try:
         with Prober(config) as prober:

@@ -3,22 +3,20 @@
 from __future__ import annotations
 
 import logging
-from functools import partial
 
 from evenkeel.base import progress
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
 from evenkeel.chaos.clients.prober.sample import Recording
 from evenkeel.chaos.clients.probes import (
-    client,
     long_timeouts,
     placements,
     routes,
     service_requests,
-    startup,
     user_probes,
 )
-from evenkeel.chaos.clients.probes.client import MAX_LAG_S, Client
+from evenkeel.chaos.clients.probes.client import MAX_LAG_S
+from evenkeel.chaos.clients.probes.probe_pods import ProbePods
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
@@ -107,8 +105,8 @@ def planned_targets(run: ExperimentRun, measurement: Measurement) -> list[Target
     return long_timeouts.with_copies(context, list(targets.values()))
 
 
-def start(run: ExperimentRun, measurement: Measurement, lasts_s: float) -> None:
-    """Start the probe pods, which run for up to `lasts_s` seconds, and wait until they are Running.
+def start(run: ExperimentRun, measurement: Measurement) -> None:
+    """Start the probe pods, and wait until they are Running.
 
     If the fault affects every node, no pod is started and `measurement.unprobed_reasons` says so.
 
@@ -117,7 +115,6 @@ def start(run: ExperimentRun, measurement: Measurement, lasts_s: float) -> None:
         RestError: No pod could be started, or no node is left for the policy's probes.
     """
     context = run.context
-    rest = context.rest
     if not context.internal_routes:
         return
     targets = planned_targets(run, measurement)
@@ -137,11 +134,10 @@ def start(run: ExperimentRun, measurement: Measurement, lasts_s: float) -> None:
             raise RestError(NO_NODE_MESSAGE)
     if not candidates or not targets:
         return
-    client.record_removal(run.active_session.journal, context.cluster, run.id, targets, candidates[0].namespace)
-    make_client = partial(Client, rest, run.id, targets=targets)
-    for probe_client in startup.start_pods(context, make_client, candidates, PROBE_POD_COUNT, lasts_s):
+    measurement.pods = ProbePods(context, run.active_session, targets)
+    measurement.clients = measurement.pods.start(candidates, PROBE_POD_COUNT)
+    for probe_client in measurement.clients:
         probe_client.start()
-        measurement.clients.append(probe_client)
 
 
 def affected_nodes(fault: Fault, victim: Victim) -> frozenset[str]:

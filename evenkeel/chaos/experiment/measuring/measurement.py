@@ -11,6 +11,7 @@ from evenkeel.chaos.checks.outage_limit import ClientLimits
 from evenkeel.chaos.clients.data.writer import Writer
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.clients.probes.probe_pods import ProbePods
 from evenkeel.chaos.clients.probes.service_requests import Choice
 from evenkeel.chaos.clients.probes.user_probes import ProfileProbes
 from evenkeel.chaos.clients.traffic.objectives import Objectives, Reading
@@ -31,7 +32,8 @@ class Measurement(msgspec.Struct):
     is_refused: bool = False  # because nothing would measure the application
     service_names: Mapping[str, Mapping[str, ServiceNames]] = {}  # read first: the fault may take the API down
     prober: Prober | None = None
-    clients: list[Client] = []  # the probe pods inside the cluster
+    pods: ProbePods | None = None
+    clients: list[Client] = []  # those of them that have started
     unprobed_reasons: list[str] = []  # what is not measured from inside, and why
     writer: Writer | None = None  # writes to the user's own database or queue
     traffic: UserTraffic | None = None  # the user's own locustfile
@@ -67,8 +69,10 @@ class Measurement(msgspec.Struct):
 
     def stop(self) -> None:
         """Stop all clients. A second call does nothing."""
-        for client in (self.traffic, self.prober, *self.clients):
+        for client in (self.traffic, self.prober):
             if client is not None:
                 client.stop()
         if self.writer is not None:
             self.writer.abandon()
+        if self.pods is not None:
+            self.pods.close()

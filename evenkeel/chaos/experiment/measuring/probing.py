@@ -64,7 +64,7 @@ def start(run: ExperimentRun, measurement: Measurement) -> None:
         )
         measurement.prober.start()
         access.refresh_credentials(context, measurement.prober)
-        clients.start(run, measurement, MAX_DURATION_S)
+        clients.start(run, measurement)
         if data := run.settings.data_url or write_url(fault.observers, context):
             rate = run.settings.data_rate if run.settings.data_url else DEFAULT_WRITE_RATE
             measurement.writer = Writer(data, run.settings.samples_directory(), rate)
