@@ -1,4 +1,4 @@
-"""Runs the command of `--during` in an observed block, writes its report, and prints its summary."""
+"""Runs the command of `--during` in a block, writes its report, and prints its summary."""
 
 from __future__ import annotations
 
@@ -8,23 +8,30 @@ import sys
 import threading
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
+from pathlib import Path
 from typing import IO
 
 from msgspec.structs import replace
 
 from evenkeel.base.result import model
 from evenkeel.base.result.measurement import with_measurements, worst_measurement
-from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, exit_code_for
+from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, exit_code_for
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.prober.prober import ProberError
-from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.conclusion.disruptions import POD_SAMPLES_FILE, REMAINDER, SAMPLES_FILE
-from evenkeel.chaos.experiment.measuring.baseline import NotMeasuredError
-from evenkeel.chaos.experiment.observed_block import ObservedBlock
-from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.experiment.block import Block, StepError
+from evenkeel.chaos.experiment.conclusion import history_file
+from evenkeel.chaos.experiment.conclusion.disruptions import (
+    POD_SAMPLES_FILE,
+    REMAINDER,
+    SAMPLES_FILE,
+    Observation,
+    results,
+)
+from evenkeel.chaos.experiment.observation import ObservingClients
+from evenkeel.chaos.experiment.runner import UsageError, without_fault
 from evenkeel.chaos.history.follower import MAX_SETTLING_S
 from evenkeel.chaos.prove import during, recording
 from evenkeel.chaos.prove.during import HOW_TO_PROBE
@@ -52,43 +59,61 @@ def execute(service: str, settings: Settings, command: str, *, probe_pods: bool,
     scope = Scope(service=service) if service else Scope(namespaces=[settings.namespace])
     with exit_on_error(UsageError, ClusterError, ValueError):
         plan, snapshot = during.plan(settings, scope, probe_pods=probe_pods)
+        run = without_fault(REMAINDER, settings)
     with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
         writer = recording.start_run(snapshot, settings)
     assert writer.directory is not None
-    block = ObservedBlock(plan)
-    with collected_signals() as signals, ExitStack() as stack:
+    run.settings = replace(run.settings, run_directory=str(writer.directory))
+    clients = ObservingClients(run, plan)
+    block = Block(run, clients=clients)
+    code = EXIT_INTERRUPTED
+    with block.opened():
         try:
-            stack.enter_context(block.opened(writer.directory))
-        except (NotMeasuredError, ProbeError, ClusterError, ProberError) as error:
-            for name in (SAMPLES_FILE, POD_SAMPLES_FILE):
-                (writer.directory / name).unlink(missing_ok=True)
-            code = EXIT_INTERNAL_ERROR if isinstance(error, ProberError) else EXIT_BAD_INPUT
-            writer.run.problems.append(str(error))
-            writer.finish(model.State.FINISHED, code)
-            exit_with_error(f"the command was not run: {error}", code=code)
-        _announce(block)
-        with _showing_news(block):
-            checks = [] if signals else [_run_until_settled(block, command, signals, json=json)]
-        experiments = block.conclude(checks)
-        return _conclude(block, writer, experiments, interrupted=bool(signals), json=json)
+            block.begin()
+        except StepError as error:
+            code = EXIT_INTERNAL_ERROR if isinstance(error.__cause__, ProberError) else EXIT_BAD_INPUT
+            raise
+        with collected_signals() as signals:
+            _announce(clients)
+            with _showing_news(clients):
+                check = _run_until_settled(clients, command, signals, json=json)
+            experiments = _judge(clients.finish([check]), writer.directory)
+            code = _conclude(clients, writer, experiments, interrupted=bool(signals), json=json)
+    if not writer.run.experiments:
+        for name in (SAMPLES_FILE, POD_SAMPLES_FILE):
+            (writer.directory / name).unlink(missing_ok=True)
+        writer.run.problems += run.problems
+        writer.finish(model.State.INTERRUPTED if run.interrupted else model.State.FINISHED, code)
+        exit_with_error(f"the command was not run: {'; '.join(run.problems)}", code=code)
+    return code
 
 
-def _announce(block: ObservedBlock) -> None:
-    names = list(dict.fromkeys(subject.row.name for subject in block.plan.subjects))
+def _judge(observation: Observation, directory: Path) -> list[Result]:
+    experiments, file = results(observation), REMAINDER + history_file.SUFFIX
+    try:
+        history_file.save(observation, directory / file)
+    except history_file.HistoryError as error:
+        _say(f"WARNING: {error}")
+        return experiments
+    return [replace(experiment, history=file) for experiment in experiments]
+
+
+def _announce(clients: ObservingClients) -> None:
+    names = list(dict.fromkeys(subject.row.name for subject in clients.plan.subjects))
     _say(f"Observing {join_truncated(names, MAX_NAMES)}. Ctrl-C ends it sooner, and still writes the report.")
-    if block.plan.unprobed:
-        _say(_unprobed_sentence(block.plan.unprobed))
+    if clients.plan.unprobed:
+        _say(_unprobed_sentence(clients.plan.unprobed))
 
 
 @contextmanager
-def _showing_news(block: ObservedBlock) -> Iterator[None]:
+def _showing_news(clients: ObservingClients) -> Iterator[None]:
     """Print the changes of nodes and pods as they happen, and a sign of life when there has been none for long."""
     ended = threading.Event()
 
     def show() -> None:
         began = printed = time.monotonic()
         while not ended.wait(NEWS_INTERVAL_S):
-            news = block.take_news()
+            news = clients.take_news()
             lines = [f"{wording.format_time(at)}  {text}" for at, text in news[:MAX_NEWS]]
             if len(news) > MAX_NEWS:
                 lines.append(f"... and {wording.count(len(news) - MAX_NEWS, 'more change')}")
@@ -107,11 +132,11 @@ def _showing_news(block: ObservedBlock) -> Iterator[None]:
         thread.join(NEWS_INTERVAL_S)
 
 
-def _run_until_settled(block: ObservedBlock, command: str, signals: Sequence[int], *, json: bool) -> Check:
+def _run_until_settled(clients: ObservingClients, command: str, signals: Sequence[int], *, json: bool) -> Check:
     check = run_command(command, signals, stdout=sys.__stderr__ if json else None)
     ended = time.monotonic()
     _say(f"{check.message.capitalize()}." + ("" if signals else " Observing until the pods have settled."))
-    wait_until(lambda: signals or block.is_settled(ended), MAX_SETTLING_S)
+    wait_until(lambda: signals or clients.is_settled(ended), MAX_SETTLING_S)
     return check
 
 
@@ -144,15 +169,15 @@ def _say(text: str) -> None:
 
 
 def _conclude(
-    block: ObservedBlock, writer: RunWriter, experiments: list[Result], *, interrupted: bool, json: bool
+    clients: ObservingClients, writer: RunWriter, experiments: list[Result], *, interrupted: bool, json: bool
 ) -> int:
     run = writer.run
     run.experiments = experiments
-    run.matrix = replace(with_measurements(block.plan.matrix, experiments), evaluated=False)
+    run.matrix = replace(with_measurements(clients.plan.matrix, experiments), evaluated=False)
     code, reason = exit_status(experiments, interrupted=interrupted)
     with exit_on_error(OSError, hint=WRITE_HINT):
         writer.finish(model.State.INTERRUPTED if interrupted else model.State.FINISHED, code)
-    text = wrap_to_terminal("\n".join(summary(run, len(block.disruptions))), hanging=3)
+    text = wrap_to_terminal("\n".join(summary(run, len(clients.disruptions))), hanging=3)
     ending = wrap_to_terminal(f"\nExit code {code}: {reason}.", hanging=3) if code else ""
     print_result(run, f"{text}\nReport: {writer.report_path}{ending}", json=json)
     for error in writer.errors:

@@ -27,7 +27,7 @@ from evenkeel.chaos.context.application import resolve
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.measured_block import MeasuredBlock
+from evenkeel.chaos.experiment.block_clients import BlockClients, Probes, StopProbes
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.experiment import Experiment as Definition
@@ -51,7 +51,7 @@ from evenkeel.testing.clients import (
     outage_over,
     running,
 )
-from evenkeel.testing.fault_block import FaultBlock, entered, result_of
+from evenkeel.testing.fault_block import FaultBlock, entered
 from evenkeel.testing.load_outcome import LoadOutcome
 from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
@@ -110,6 +110,7 @@ class Chaos:
         The block begins when the fault is proven. Leaving it, in any way, rolls the fault back and waits for a healthy
         cluster. The test fails if the fault is refused or not proven, if a stop condition triggers, or if the cluster
         does not become healthy. An outage does not fail it: measure that with a client, and assert on it.
+        A configured Prometheus must show the recovery too. It is asked after the test, so its scrapes delay no code.
 
         The block of a rollout lasts at least until that has finished. Its rollback is a second rollout. Every block
         ends only when the pods that it has replaced have shut down.
@@ -212,9 +213,10 @@ class Chaos:
         self._before_fault()
         run = preparation.open_run(experiment, settings, fault)
         # A limit on outages protects the application whether or not the test has a client for it.
-        block_type = MeasuredBlock if settings.must_survive or stop_conditions.outage_limit_s(run) else Block
+        unjudged = StopProbes if stop_conditions.outage_limit_s(run) else BlockClients
+        clients = Probes(run) if settings.must_survive else unjudged(run)
         on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
-        block = block_type(run, [stop_conditions.on_watchdog(run), *on_outage])
+        block = Block(run, [stop_conditions.on_watchdog(run), *on_outage], clients)
         statement = entered(
             block, self._clients, start=start, recording=self._recording(block), session=self._request.node.session
         )
@@ -222,13 +224,13 @@ class Chaos:
 
     @contextmanager
     def _recording(self, block: Block) -> Iterator[None]:
-        record = BlockRecord(block.run)
+        record = BlockRecord(block)
         self._records.append(record)
         self._faults.append(block.run.times)
         try:
             yield
         finally:
-            record.close(result_of(block), self._request.node, self._clients)
+            record.close(self._request.node, self._clients)
 
     def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
         return self._with_check.expect(f"client {client.name}", running(client, self._clients, self._faults))

@@ -13,32 +13,59 @@ from msgspec.structs import replace
 from evenkeel.base.result.model import Experiment, Verdict
 from evenkeel.base.result.services import ServiceResult, best_by_name
 from evenkeel.base.result.verdict import merge
-from evenkeel.chaos.checks.verdict import Decision, excused
+from evenkeel.chaos.checks.history import History, SavedCalls
+from evenkeel.chaos.checks.judge import judge
+from evenkeel.chaos.checks.verdict import Decision
+from evenkeel.chaos.experiment.block import Block
+from evenkeel.chaos.experiment.conclusion import grafana, history_file
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.report.failed_tests import name_of
-from evenkeel.testing.clients import Client, targets
+from evenkeel.testing.clients import Client, calls_during
 from evenkeel.testing.probe_client import ProbeClient
 
 _PENDING = Decision(Verdict.UNKNOWN, "the fault was proven and has ended, but no test has passed with it")
-_UNMEASURED = Decision(Verdict.UNKNOWN, "the test passed, but no client measured the application during the fault")
 
 
 @dataclass(eq=False)
 class BlockRecord:
     """One block, and the worst outcome of the tests that relied on it."""
 
-    run: ExperimentRun
+    block: Block
     fixture: str = ""  # that opened it, until its teardown: every test that uses the fixture may assert on the block
     closed: Experiment | None = None  # what the block alone has shown
     outcome: Decision | None = None
     attachments: dict[str, str] | None = None
     _entry: dict[str, Any] = field(default_factory=dict)
+    _published: History | None = None
+    _is_verified: bool = False
 
-    def close(self, result: Experiment, item: pytest.Item, clients: Sequence[Client]) -> None:
+    @property
+    def run(self) -> ExperimentRun:
+        """The state of the block."""
+        return self.block.run
+
+    def close(self, item: pytest.Item, clients: Sequence[Client]) -> None:
         """Note that the block has ended during `item`."""
-        self.closed = replace(result, test=name_of(item))
+        self.closed = replace(self.block.conclusion().result(), test=name_of(item))
         self.publish(item, clients)
+
+    def verify_recovery(self, faults: Sequence[FaultTimes]) -> str:
+        """Ask Prometheus about a closed block, once. Return why the block no longer passes, or an empty string."""
+        if self.closed is None or self._is_verified:
+            return ""
+        self._is_verified = True
+        had_passed = self.block.conclusion().result().verdict == Verdict.PASS
+        later = [fault.injected for fault in faults if fault.injected > self.run.times.rollback_finished]
+        self.block.verify_recovery(next_fault=min(later, default=NEVER))
+        result = self.block.conclusion().result()
+        return f"{result.name}: {result.reason}" if had_passed and result.verdict != Verdict.PASS else ""
+
+    def annotate(self) -> None:
+        """Mark the fault of a closed block in Grafana, if the run has one."""
+        grafana.annotate_and_report(self.run.settings, msgspec.convert(self._entry, Experiment))
 
     def add_outcome(self, outcome: Decision) -> None:
         """Keep the outcome of a test if it is the worst so far."""
@@ -49,11 +76,23 @@ class BlockRecord:
         """Add the entry of a closed block to the properties of `item`, or update it there and in pytest's reports."""
         if self.closed is None:
             return
-        measured = [target for client in clients for target in targets(client, self.run.times)]
-        result = replace(self.closed, targets=[*self.closed.targets, *measured], attachments=self.attachments or {})
-        result.services = _services(result, [client for client in clients if targets(client, self.run.times)])
-        result.verdict, result.reason = _decide(result, self.outcome or _PENDING)
-        self._entry.update(msgspec.to_builtins(result))
+        seen = {client: calls for client in clients if (calls := calls_during(client, self.run.times))}
+        history = self.block.history
+        history = replace(
+            history,
+            experiment=replace(history.experiment, test=self.closed.test, services=_services(self.closed, list(seen))),
+            services=(),
+            times=replace(self.run.times),
+            clients=[SavedCalls.of(calls) for calls in seen.values()],
+            test=self.outcome or _PENDING,
+        )
+        if history != self._published:
+            self._published = history
+            conclusion = judge(history, history.policy)
+            if self.outcome is not None and history.record.injected:  # saving must not delay the test's code
+                conclusion = history_file.keep(history, conclusion, self.run.settings.run_directory, self.run.id)
+            self._entry.update(msgspec.to_builtins(conclusion.result()))
+        self._entry["attachments"] = self.attachments or {}
         if not any(value is self._entry for _, value in item.user_properties):
             item.user_properties.append((EXPERIMENT_REPORT_PROPERTY, self._entry))
 
@@ -63,16 +102,3 @@ def _services(block: Experiment, clients: Sequence[Client]) -> list[ServiceResul
     probes = [client._service_result() for client in clients if isinstance(client, ProbeClient)]
     probed = best_by_name([*block.services, *probes]) if block.proof.proven else block.services
     return [replace(service, user_facing=len(probes) == len(clients)) for service in probed]
-
-
-def _decide(block: Experiment, test: Decision) -> Decision:
-    if block.verdict != Verdict.PASS:
-        return Decision(block.verdict, block.reason)
-    if test.verdict == Verdict.FAIL and block.interference:
-        return excused(block.interference, test.reason)
-    if test.verdict != Verdict.PASS:
-        return test
-    if not (calls := sum(target.requests for target in block.targets)):
-        return _UNMEASURED
-    failed = sum(target.failed for target in block.targets)
-    return Decision(Verdict.PASS, f"{test.reason}; {failed:,} of {calls:,} calls failed")

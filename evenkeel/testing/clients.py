@@ -16,7 +16,6 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.profile.fields import Traffic
-from evenkeel.base.result.model import Target
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients import figures
@@ -30,7 +29,7 @@ from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.clients.traffic.user_traffic import MAX_SAMPLE_WAIT_S, UserTraffic
 from evenkeel.chaos.experiment.block import runs_in_effect
 from evenkeel.chaos.history.calls import Call, CallHistory, by_name
-from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.writes import DUPLICATED, LOST
 
@@ -431,17 +430,12 @@ def recorded_calls(client: Figures) -> list[Call]:
     return history.between(history.start, history.end)
 
 
-def targets(client: Figures, times: FaultTimes) -> list[Target]:
-    """Return the entries of run.json for what a client has seen of a fault, if anything. They have no limit."""
+def calls_during(client: Figures, times: FaultTimes) -> CallHistory | None:
+    """Return what a client has seen of a fault, if anything. Its calls since the preflight are the warm-up."""
     history = client._read(False)
     start, end = max(times.injected, history.start), min(times.effects_ended, history.end)
-    if start >= end:
-        return []
-    period = outages.Period(start=start, end=end, injected=times.injected, format_timestamp=Clock().format_timestamp)
-    return [
-        outages.measure(name, calls, period, end, limit_s=None, timeout_s=NEVER)
-        for name, calls in by_name(history.between(max(history.start, times.started), end)).items()
-    ]
+    calls = history.between(max(history.start, times.started), end)
+    return replace(history, calls=calls, start=start, end=end) if calls and start < end else None
 
 
 def outage_over(clients: Iterable[Client], times: FaultTimes, limit_s: float) -> str:

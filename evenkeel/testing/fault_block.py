@@ -9,9 +9,8 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base import progress
-from evenkeel.base.result.model import Experiment, Verdict
+from evenkeel.base.result.model import Verdict
 from evenkeel.chaos.experiment.block import Block, StepError
-from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.faults.observers import recovery_steps
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
@@ -66,7 +65,7 @@ class FaultBlock:
     def outcome(self) -> Outcome:
         """What was measured with `probes=True`. Reading it within the block, or without probes, fails the test."""
         __tracebackhide__ = True
-        result = result_of(self._block)
+        result = self._block.conclusion().result()
         if not result.targets:
             pytest.fail(f"{self} has no measurements: pass probes=True, and read them after the block")
         if result.verdict != Verdict.PASS:
@@ -148,7 +147,7 @@ def entered(
             _complete(block, clients)
     except (pytest.skip.Exception, pytest.xfail.Exception):
         # A skip must not hide what went wrong, such as a rollback that failed.
-        if not (block.run.problems or block.run.trigger or result_of(block).verdict == Verdict.FAIL):
+        if not (block.run.problems or block.run.trigger or block.conclusion().result().verdict == Verdict.FAIL):
             raise
     except BaseException as error:
         if problem := _problem(block):
@@ -158,6 +157,8 @@ def entered(
         progress.report(f"{block.run.experiment.name} has ended")
     if session.exitstatus == pytest.ExitCode.INTERRUPTED:
         return  # a fixture is being torn down, and an exception would keep pytest from tearing down the others
+    if block.clients.has_limits:  # the test can read the outcome
+        block.verify_recovery()
     if block.run.interrupted:
         raise Interrupted(MESSAGE)
     if problem := _problem(block):
@@ -187,11 +188,6 @@ def _complete(block: Block, clients: Sequence[Client]) -> None:
         FaultBlock(block).wait_for_recovery()
 
 
-def result_of(block: Block) -> Experiment:
-    """Return what a block has shown. Probes that only served a stop condition are no part of it."""
-    return (block.conclusion() if block.run.settings.must_survive else collection.of_block(block.run)).result()
-
-
 def _problem(block: Block) -> str:
-    result = result_of(block)
+    result = block.conclusion().result()
     return "" if result.verdict == Verdict.PASS else f"{result.name}: {result.reason}"

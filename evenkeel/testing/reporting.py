@@ -15,6 +15,7 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.base.crash import InternalError
 from evenkeel.base.result.model import Verdict
 from evenkeel.chaos.checks.verdict import Decision
+from evenkeel.chaos.safety.interrupt import MESSAGE, Interrupted
 from evenkeel.chaos.safety.monitor import Stopped
 from evenkeel.report import failed_tests
 from evenkeel.testing import attachments, terminal, timeline
@@ -31,6 +32,7 @@ class Reporting:
     def __init__(self, chaos: Chaos, config: pytest.Config) -> None:
         self._records = chaos._records
         self._clients = chaos._clients
+        self._faults = chaos._faults
         self._with_check = chaos._with_check
         self._with_logs = bool(config.getoption("evenkeel_pod_logs"))
         self._write = terminal.line_writer(config)
@@ -64,7 +66,7 @@ class Reporting:
     def pytest_runtest_call(self) -> Generator[None, object, object]:
         """Fail a test that would pass with a block that it never entered, or whose fault a fixture has lost."""
         __tracebackhide__ = True
-        with self._running():
+        with self._running(), self._verifying():
             result = yield
         self._with_check.require_entered()
         for run in (record.run for record in self._records if record.closed is None):
@@ -77,10 +79,23 @@ class Reporting:
     def pytest_runtest_teardown(self) -> Generator[None, object, object]:
         """Fail the teardown of a fixture that has created a block and never entered it."""
         __tracebackhide__ = True
-        with self._running():
+        with self._running(), self._verifying():
             result = yield
         self._with_check.require_entered()
         return result
+
+    @contextmanager
+    def _verifying(self) -> Iterator[None]:
+        """Let Prometheus verify the blocks that have closed. A test that fails anyway leaves that to its teardown."""
+        __tracebackhide__ = True
+        yield
+        problems = []
+        for record in self._records:
+            problems.append(record.verify_recovery(self._faults))
+            if record.run.interrupted and problems[-1]:
+                raise Interrupted(MESSAGE)
+        if any(problems):
+            pytest.fail("\n".join(filter(None, problems)), pytrace=False)
 
     @contextmanager
     def _running(self) -> Iterator[None]:
@@ -109,6 +124,9 @@ class Reporting:
             if record.closed is not None and record.attachments is None:
                 record.attachments = attachments.read(record.run, record.closed, with_logs=self._with_logs)
             record.publish(item, self._clients)
+            if report.when == "teardown" and record.closed is not None and not record.fixture:
+                with progress.reporting_to(self._write):
+                    record.annotate()
         if report.failed and (records or "chaos" in fixtures):
             self._explain(report, records)
         return report

@@ -6,27 +6,32 @@ no secret, header value or body.
 
 from __future__ import annotations
 
+import zlib
 from collections.abc import Mapping, Sequence
+from pathlib import PurePath
 
+import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.fields import Traffic
 from evenkeel.base.result.services import ServiceResult
 from evenkeel.chaos.checks.outage_limit import ClientLimits
-from evenkeel.chaos.checks.record import ExperimentRecord
+from evenkeel.chaos.checks.record import Decision, ExperimentRecord
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Recording
+from evenkeel.chaos.clients.prober.sample import Recording, Sample
 from evenkeel.chaos.clients.traffic.objectives import Reading
 from evenkeel.chaos.clients.traffic.recording import LocustRun
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.history.leases import Election
 from evenkeel.chaos.history.metrics import Metrics, NoMetrics
-from evenkeel.chaos.history.poll_history import PollHistory
+from evenkeel.chaos.history.poll_history import NEVER, PollHistory
 from evenkeel.chaos.result import Result
 from evenkeel.kube.clusters.pressure import CpuUsage
 
@@ -59,12 +64,35 @@ class ProbePod(Struct, frozen=True, kw_only=True):
 class Probes(Struct, frozen=True, kw_only=True):
     """The probes from the start of the baseline until the probers were stopped."""
 
-    since: float
-    until: float
-    outside: Recording | None  # from this machine; None: they could not be read
-    pods: Sequence[ProbePod]
-    required: Sequence[Target]  # those of the policy that a pod must send
-    unprobed_reasons: Sequence[str]  # what was not measured from inside, and why
+    since: float = NEVER  # never: the block had none, or ended before they were read
+    until: float = NEVER
+    outside: Recording | None = None  # from this machine; None: they could not be read
+    pods: Sequence[ProbePod] = ()
+    required: Sequence[Target] = ()  # those of the policy that a pod must send
+    unprobed_reasons: Sequence[str] = ()  # what was not measured from inside, and why
+
+
+class SavedCalls(Struct, frozen=True):
+    """A `CallHistory` in a form that can be read back. Probes are apart, because they have more fields."""
+
+    others: CallHistory
+    probes: Sequence[Sample]
+
+    @classmethod
+    def of(cls, history: CallHistory) -> SavedCalls:
+        """Return the calls of one client, which are all probes or none."""
+        probes = [
+            replace(call, **{field: round(getattr(call, field), 4) for field in ("scheduled", "start", "duration_s")})
+            for call in history.calls
+            if isinstance(call, Sample)
+        ]
+        others = [] if probes else [Call(call.name, call.start, call.duration_s, call.error) for call in history.calls]
+        return cls(replace(history, calls=others, faults=()), probes)
+
+    @property
+    def history(self) -> CallHistory:
+        """The history with its calls."""
+        return replace(self.others, calls=self.probes or self.others.calls)
 
 
 class EdgeEvents(Struct, frozen=True, kw_only=True):
@@ -76,11 +104,12 @@ class EdgeEvents(Struct, frozen=True, kw_only=True):
 
 
 class History(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.history/v1"):
-    """One fault that was injected, with what the cluster, the clients and Prometheus have seen of it."""
+    """One block, with what the cluster, the clients and Prometheus have seen of it."""
 
     experiment: Result  # its names, proof and timestamps
     record: ExperimentRecord  # what the block itself has shown, with the checks that had to read the cluster
     policy: Profile  # as `judging_keys` returns it
+    client_keys: Mapping[str, int] = {}  # as `client_keys` returns them
     limits: ClientLimits
     applications: Sequence[Application]
     hits_application: bool
@@ -94,9 +123,11 @@ class History(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenke
 
     cluster: ClusterEvents
     edges: EdgeEvents
-    probes: Probes
-    locust: LocustRun | None
-    services: Sequence[tuple[Application, ServiceResult]]
+    probes: Probes = Probes()
+    clients: Sequence[SavedCalls] = ()  # those of a test
+    test: Decision | None = None  # the outcome of its assertions
+    locust: LocustRun | None = None
+    services: Sequence[tuple[Application, ServiceResult]] = ()
     objectives: Mapping[str, Reading]  # by query
     metrics: Metrics | NoMetrics | None
 
@@ -114,3 +145,23 @@ def judging_keys(policy: Profile) -> Profile:
         objectives=policy.objectives,
         corroboration=policy.corroboration,
     )
+
+
+def client_keys(policy: Profile) -> dict[str, int]:
+    """Return a checksum for each key of a policy that defines requests. Only a new run can apply a change of one."""
+    keys: dict[str, object] = {
+        f"probes of {service}": [(probe.redacted(), probe.expect_text) for probe in probes]
+        for service, probes in policy.probes.items()
+    }
+    keys |= {f"journey {PurePath(journey).name}": None for journey in policy.journeys}
+    traffic = replace(policy.traffic, locustfile=PurePath(policy.traffic.locustfile).name)
+    for name in ("locustfile", "users", "timeout_s"):
+        if getattr(traffic, name) != getattr(Traffic(), name):
+            keys[f"traffic.{name}"] = getattr(traffic, name)
+    return {name: zlib.crc32(msgspec.json.encode(value)) for name, value in keys.items()}
+
+
+def unapplied(recorded: Mapping[str, int], policy: Profile) -> list[str]:
+    """Describe the requests that `policy` asks for, and that a run with these `client_keys` has not sent."""
+    changed = [name for name, checksum in client_keys(policy).items() if recorded.get(name) != checksum]
+    return [f"the run did not have this policy's {', '.join(changed)}; run it again"] if changed else []

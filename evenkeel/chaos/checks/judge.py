@@ -22,32 +22,75 @@ from evenkeel.chaos.checks import (
 )
 from evenkeel.chaos.checks.corroboration import errors
 from evenkeel.chaos.checks.corroboration.corroborate import corroborate
-from evenkeel.chaos.checks.history import History
+from evenkeel.chaos.checks.history import History, unapplied
+from evenkeel.chaos.checks.record import Assertions
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.faults.catalogue import all_faults
 from evenkeel.chaos.faults.fault_checks import Eventually, FaultCheck, OfProbes, SingleLeader, by_type
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.history.calls import by_name
 from evenkeel.chaos.history.metrics import Metrics
 from evenkeel.chaos.history.observer import LEASES
+from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import Check, Result, Target, parse_timestamp
 
 
-def judge(history: History, policy: Profile) -> Conclusion:
-    """Return the measurements of an experiment, and the record that decides its verdict."""
-    result = _measure(history, policy)
-    record = replace(
-        history.record,
-        problems=(*history.record.problems, *_unsent_probes(history, result), *_unrecorded(history, policy)),
-        hit_unprobed=history.hits_application and bool(result.unprobed),
-        unmeasured=_unmeasured(history, result) if history.limits.must_survive else (),
-        starvation=result.starvation,
-        targets=tuple(result.targets),
+def judge(history: History, policy: Profile, others: Sequence[Target] = ()) -> Conclusion:
+    """Return the measurements of an experiment, and the record that decides its verdict.
+
+    The policy's limits apply to a block with probes of its own. The calls of a test are shown, and its assertions judge
+    them. `others` are the results of a plan's clients, which the plan judges.
+    """
+    shown = [*others, *_calls_of_test(history)]
+    if history.probes.since == NEVER:
+        result, record = _without_limits(history, policy, shown), history.record
+    else:
+        result = _measure(history, policy)
+        record = replace(
+            history.record,
+            problems=(*history.record.problems, *_unsent_probes(history, result)),
+            hit_unprobed=history.hits_application and bool(result.unprobed),
+            unmeasured=_unmeasured(history, result) if history.limits.must_survive else (),
+            starvation=result.starvation,
+            targets=tuple(result.targets),
+            dependencies=tuple(result.dependencies),
+        )
+    result.targets = [*result.targets, *shown]
+    result.cpu_wait = starvation.cpu_wait_since(history.cluster.cpu_usage, history.times.injected)
+    result.services = [
+        *result.services,
+        *(
+            replace(service, accepted=policy.accepts_untested(service.name, f"{app.namespace}/{app.name}"))
+            for app, service in history.services
+        ),
+    ]
+    calls, failed = sum(target.requests for target in result.targets), sum(target.failed for target in result.targets)
+    return Conclusion(result, record).with_facts(
+        problems=(*record.problems, *_unrecorded(history, policy)),
         checks=tuple(result.checks),
-        dependencies=tuple(result.dependencies),
+        assertions=history.test and Assertions(history.test, calls, failed),
     )
-    return Conclusion(result, record)
+
+
+def _without_limits(history: History, policy: Profile, shown: Sequence[Target]) -> Result:
+    corroboration, checks = corroborate(history.metrics, policy.corroboration.errors, shown)
+    return replace(
+        history.experiment,
+        phases=recoveries.phases(history.cluster.steps, history.times.injected, history.clock),
+        corroboration=corroboration if history.record.injected else history.experiment.corroboration,
+        checks=[*history.record.checks, *checks],
+        dependencies=[],
+    )
+
+
+def _calls_of_test(history: History) -> Iterator[Target]:
+    injected, timestamp = history.times.injected, history.clock.format_timestamp
+    for client in (saved.history for saved in history.clients):
+        period = outages.Period(start=client.start, end=client.end, injected=injected, format_timestamp=timestamp)
+        for name, calls in by_name(client.calls).items():
+            yield outages.measure(name, calls, period, client.end, limit_s=None, timeout_s=NEVER)
 
 
 def _measure(history: History, policy: Profile) -> Result:
@@ -74,11 +117,6 @@ def _measure(history: History, policy: Profile) -> Result:
         leaders=[
             *leaders.from_leases(cluster.elections, injected, history.clock.to_unix_time),
             *leaders.from_etcd(*cluster.etcd_leadership, corroboration.observations),
-        ],
-        cpu_wait=starvation.cpu_wait_since(cluster.cpu_usage, injected),
-        services=[
-            replace(service, accepted=policy.accepts_untested(service.name, f"{app.namespace}/{app.name}"))
-            for app, service in history.services
         ],
         dependencies=[],
     )
@@ -158,6 +196,9 @@ def _unsent_probes(history: History, result: Result) -> Iterator[str]:
 
 def _unrecorded(history: History, policy: Profile) -> Iterator[str]:
     """Yield what another policy than that of the run asks for, and only a new run can show."""
+    yield from unapplied(history.client_keys, policy)
+    if history.probes.since == NEVER and set(policy.objectives) - set(history.policy.objectives):
+        yield "the run did not have this policy's objectives; run it again"
     fault = history.experiment.fault
     for objective in {check.objective for check in by_type(_declared_checks(history), Eventually)}:
         if policy.budget(fault, objective) < (waited_s := history.policy.budget(fault, objective)):

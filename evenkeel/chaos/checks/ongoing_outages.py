@@ -24,7 +24,13 @@ def describe(name: str, outage: Outage, limit_s: float) -> str:
 
 
 def exceeded(
-    recordings: Iterable[Recording], limit_s: float, *, since: float, now: float, ignored: Collection[str] = ()
+    recordings: Iterable[Recording],
+    limit_s: float,
+    *,
+    since: float,
+    now: float,
+    ignored: Collection[str] = (),
+    needs_app: bool = True,
 ) -> str:
     """Describe an outage that has lasted longer than `limit_s` seconds, or return an empty string if there is none.
 
@@ -49,7 +55,7 @@ def exceeded(
             ongoing_s = sum(window.duration for window in measured.windows if window.end > latest)
             allowed_s = max(MIN_PROBE_RESULT_WAIT_S + target.timeout_s, limit_s - ongoing_s)
             current[target.name] = current.get(target.name, False) or now - latest <= allowed_s
-    if "app" not in kinds:
+    if needs_app and "app" not in kinds:
         raise NoProbesError(
             "the application is not probed; give --app-url, "
             "or grant the permissions for the in-cluster prober (`evenkeel cluster role --fault api`)"

@@ -6,8 +6,10 @@ from collections.abc import Mapping
 from math import inf
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
+from evenkeel.base.result.matrix import Cell, Row
 from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS, Target
 from evenkeel.chaos.context.application import Application
 from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, ServiceNames, allowed_outage
@@ -55,6 +57,19 @@ class ClientLimits(Struct, frozen=True):
             for names in candidates or [_by_workload(workload)]
         )
         return min(limits, key=lambda limit: inf if limit.seconds is None else limit.seconds)
+
+
+def with_new_limits(row: Row, names: ServiceNames | None, old: Profile, new: Profile) -> Row:
+    """Return a row of the matrix under another policy. A limit on which both agree stays as it was estimated."""
+
+    def class_in(policy: Profile) -> ServiceClass:
+        return ServiceClass(row.tier, row.probed_as) if names is None else names.classify(policy)
+
+    def limited(cell: Cell) -> Cell:
+        before, after = (allowed_outage(policy, cell.scenario, class_in(policy)) for policy in (old, new))
+        return cell if before == after else replace(cell, allowed_s=after.seconds)
+
+    return row if new is old else replace(row, tier=class_in(new).tier, cells=list(map(limited, row.cells)))
 
 
 def _by_workload(workload: str) -> ServiceNames:

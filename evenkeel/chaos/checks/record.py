@@ -3,11 +3,19 @@
 from __future__ import annotations
 
 from enum import StrEnum
+from typing import NamedTuple
 
 import msgspec
 
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
-from evenkeel.chaos.result import Check, Target
+from evenkeel.chaos.result import Check, Target, Verdict
+
+
+class Decision(NamedTuple):
+    """A verdict and the reason for it."""
+
+    verdict: Verdict
+    reason: str
 
 
 class Stop(msgspec.Struct, frozen=True, kw_only=True):
@@ -34,6 +42,22 @@ class Interference(msgspec.Struct, frozen=True):
     subject: str = ""  # the object that was edited: "Deployment shop/web"
 
 
+class SetAside(msgspec.Struct, frozen=True):
+    """Why a plan lets one of its faults blame nothing."""
+
+    reason: str
+    is_repeated: bool  # another fault takes its place
+    is_overload: bool = False
+
+
+class Assertions(msgspec.Struct, frozen=True):
+    """The outcome of the tests that relied on a block, and the calls of their clients during its fault."""
+
+    outcome: Decision
+    calls: int
+    failed: int
+
+
 class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):
     """What happened in one attempt at an experiment. The defaults describe one in which nothing happened."""
 
@@ -43,6 +67,7 @@ class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):
     injected: bool = False  # the injection began
     proven: bool = False  # the evidence showed the fault
     healthy: bool = False  # the cluster was seen healthy again
+    awaited_health: bool = True  # False: that is left to an enclosing block, or to a load test
     interrupted: bool = False  # by a signal, so nobody waited for the recovery
     lost_access: bool = False  # the credentials failed for a while after the injection
     hit_unprobed: bool = False  # the fault hit the applications under test, and one of them was not probed
@@ -55,3 +80,11 @@ class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):
     checks: tuple[Check, ...] = ()
     dependencies: tuple[DependencyOutcome, ...] = ()
     audit: Check | None = None  # the comparison of the audits before and after the fault, if they ran
+    assertions: Assertions | None = None
+
+    # What a plan knows about its fault.
+    inner: tuple[ExperimentRecord, ...] = ()  # the blocks within this one
+    weaknesses: tuple[Check, ...] = ()  # each is `fail` if confirmed, `waived` if accepted, and otherwise `unknown`
+    has_explained_outages: bool = False  # the application's outages count through those weaknesses
+    has_explained_health: bool = False  # so do the pods that stayed unhealthy
+    set_aside: SetAside | None = None

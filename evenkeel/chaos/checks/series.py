@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from math import inf
 from typing import TypeVar
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from evenkeel.base.result.model import BUCKET_S, Bucket
@@ -32,31 +33,34 @@ MAX_WINDOWS = 5_000  # and as many gaps; the shortest are dropped
 MAX_BUCKETS = 15_000  # about an hour of outages and disruptions
 
 
-class Series:
+class Series(Struct):
     """The outages and gaps of one target. Its timeline is kept only around them, and during `of_interest`."""
 
-    def __init__(self, target: Target, since: float, of_interest: Sequence[Interval] = ()) -> None:
-        """Begin at `since` on the monotonic clock, when the target was healthy."""
-        self.target = target
-        self.requests = 0
-        self.windows: list[Window] = []
-        self.holes: list[MeasurementGap] = []
-        self.dropped = 0  # windows and gaps
-        self.timeline_until = inf  # when the timeline was full
-        self.still_failing = False
-        self._zero = self._since = since
-        self._of_interest = merge_intervals(of_interest)
-        self._buckets: list[Bucket] = []
-        self._early: dict[int, Sample] = {}  # those that finished before an earlier one
-        self._next = 0
-        self._slice: list[Sample] = []
+    target: Target
+    zero: float  # on the monotonic clock, when the target was healthy
+    of_interest: Sequence[Interval] = ()
+    requests: int = 0
+    windows: list[Window] = []
+    holes: list[MeasurementGap] = []
+    buckets: list[Bucket] = []
+    dropped: int = 0  # windows and gaps
+    timeline_until: float = inf  # when the timeline was full
+    still_failing: bool = False
+    _since: float = -inf  # the end of the last slice
+    _early: dict[int, Sample] = {}  # those that finished before an earlier one
+    _next: int = 0
+    _slice: list[Sample] = []
+
+    def __post_init__(self) -> None:
+        self._since = max(self._since, self.zero)
+        self.of_interest = merge_intervals(self.of_interest)
 
     def add(self, sample: Sample) -> None:
         """Add the next sample in order of completion."""
         self._early[sample.seq] = sample
         while (due := self._early.pop(self._next, None)) is not None:
             self._next += 1
-            if due.scheduled <= self._zero:
+            if due.scheduled <= self.zero:
                 continue
             if len(self._slice) >= MAX_SLICE_SAMPLES or (len(self._slice) >= SLICE_SAMPLES and self._is_healthy()):
                 self._reduce(None)
@@ -65,6 +69,7 @@ class Series:
     def finish(self, until: float) -> None:
         """Evaluate the remaining samples. The target should have been probed until `until`."""
         self._slice += [sample for _, sample in sorted(self._early.items())]
+        self._early.clear()
         latest = conclusive(self._slice)[-SUCCESS_THRESHOLD:]
         self.still_failing = not all(sample.ok for sample in latest)
         self._reduce(until)
@@ -88,18 +93,18 @@ class Series:
         if not samples:
             return
         end = samples[-1].scheduled
-        if self.timeline_until == inf and (outage.windows or overlap(self._of_interest, self._since, end)):
-            self._add_buckets(timeline(conclusive(samples), self._zero))
-            if len(self._buckets) >= MAX_BUCKETS:
+        if self.timeline_until == inf and (outage.windows or overlap(self.of_interest, self._since, end)):
+            self._add_buckets(timeline(conclusive(samples), self.zero))
+            if len(self.buckets) >= MAX_BUCKETS:
                 self.timeline_until = end
         self._since = end
 
     def _add_buckets(self, buckets: list[Bucket]) -> None:
-        if buckets and self._buckets and self._buckets[-1].t_s == buckets[0].t_s:
-            first, second = self._buckets.pop(), buckets[0]
+        if buckets and self.buckets and self.buckets[-1].t_s == buckets[0].t_s:
+            first, second = self.buckets.pop(), buckets[0]
             slowest = max(first.max_latency_s or 0.0, second.max_latency_s or 0.0) or None
             buckets[0] = Bucket(first.t_s, first.ok + second.ok, first.failed + second.failed, slowest)
-        self._buckets += buckets
+        self.buckets += buckets
 
     def _longest(self, intervals: list[IntervalT]) -> list[IntervalT]:
         if len(intervals) <= MAX_WINDOWS:
@@ -111,13 +116,13 @@ class Series:
     def timeline(self, period: Interval, zero: float, without: Sequence[Interval] = ()) -> list[Bucket]:
         """Return the buckets of `period` with their time since `zero`, except those that touch one of `without`."""
         first, last = (
-            bisect_left(self._buckets, moment - self._zero, key=lambda bucket: bucket.t_s)
+            bisect_left(self.buckets, moment - self.zero, key=lambda bucket: bucket.t_s)
             for moment in (period.start - BUCKET_S, period.end)
         )
         without = [
             each for each in without if each.start < period.end + BUCKET_S and period.start - BUCKET_S < each.end
         ]
-        timed = ((self._zero + bucket.t_s, bucket) for bucket in self._buckets[first:last])
+        timed = ((self.zero + bucket.t_s, bucket) for bucket in self.buckets[first:last])
         return [
             replace(bucket, t_s=round(start - zero, 3))
             for start, bucket in timed

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import msgspec
 from msgspec.structs import replace
 
@@ -9,7 +11,7 @@ from evenkeel.base.result.probe_summary import with_probes
 from evenkeel.chaos.checks import verdict
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.history import node_replacement
-from evenkeel.chaos.result import NOT_APPLICABLE, UNKNOWN, Check, Result
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, UNKNOWN, Check, Result
 
 
 class Conclusion(msgspec.Struct, frozen=True):
@@ -23,19 +25,20 @@ class Conclusion(msgspec.Struct, frozen=True):
         """Return a copy with one more informational check."""
         return replace(self, notes=(*self.notes, note))
 
-    def with_audit(self, audit: Check) -> Conclusion:
-        """Return a copy whose record has the comparison of the audits before and after the fault."""
-        return replace(self, record=replace(self.record, audit=audit))
+    def with_facts(self, **facts: Any) -> Conclusion:
+        """Return a copy whose record has these fields, which were learned after the block."""
+        return replace(self, record=replace(self.record, **facts))
 
     def result(self) -> Result:
         """Return the experiment's result, with the verdict on its record."""
         record = self.record
         decision = verdict.decide(record)
-        stop = None if record.stop is None else verdict.stop_check(record.stop)
+        blocks = record, *record.inner
+        stop = next((verdict.stop_check(block.stop) for block in blocks if block.stop), None)
         replacements = [check.message for check in record.checks if check.name == node_replacement.CHECK_NAME]
         result = replace(
             self.measured,
-            interference=verdict.interference(record),
+            interference="; ".join(dict.fromkeys(filter(None, map(verdict.interference, blocks)))),
             verdict=decision.verdict,
             reason="; ".join([with_probes(decision.reason, self.measured), *replacements]),
             stop_reason="" if stop is None else stop.message,
@@ -45,5 +48,20 @@ class Conclusion(msgspec.Struct, frozen=True):
             result.checks.append(
                 Check(name="outside-changes", verdict=NOT_APPLICABLE, message=changes, affects_verdict=False)
             )
-        is_excused = result.interference and decision.verdict == UNKNOWN
-        return verdict.without_blame(result, decision) if is_excused else result
+        if record.set_aside is not None and record.set_aside.is_overload:
+            result.starvation = record.set_aside.reason
+            result.targets = [replace(target, kind="overloaded") for target in result.targets]  # so it fills no cell
+        if record.set_aside is not None or (result.interference and decision.verdict == UNKNOWN):
+            result = _without_blame(result, decision.reason)
+        return replace(result, checks=[*result.checks, *record.weaknesses])
+
+
+def _without_blame(result: Result, reason: str) -> Result:
+    """Return a result in which no target, check or dependency counts against the application."""
+    return replace(
+        result,
+        reason=reason,
+        targets=[replace(target, verdict=UNKNOWN, budget_s=None) for target in result.targets],
+        checks=[replace(check, verdict=UNKNOWN) if check.verdict == FAIL else check for check in result.checks],
+        dependencies=[],
+    )

@@ -3,24 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
-
-from msgspec.structs import replace
 
 from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.checks.record import ExperimentRecord, Influence, Stop
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
+from evenkeel.chaos.checks.record import Assertions, ExperimentRecord, Influence, Stop
+from evenkeel.chaos.checks.record import Decision as Decision
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Target, Verdict, explain
 
 INTEGRITY_CHECKS = ("acknowledged-writes", "data", "single-leader")
 """The checks whose failure no change by somebody else excuses."""
-
-
-class Decision(NamedTuple):
-    """A verdict and the reason for it."""
-
-    verdict: Verdict
-    reason: str
+_ENDED = Decision(PASS, "the fault was proven and has ended")
 
 
 def decide(record: ExperimentRecord) -> Decision:
@@ -28,7 +20,37 @@ def decide(record: ExperimentRecord) -> Decision:
 
     The first rule that applies to the measurements decides. A stopped experiment never passes, and new findings of the
     audit fail one that would have passed. The application is not blamed for what somebody else's change may explain.
+    Inner blocks, a test's assertions and a plan's weaknesses can only make the verdict worse.
     """
+    decision = _worst(_of_block(record), [decide(inner) for inner in record.inner])
+    if record.set_aside is not None:
+        decision = Decision(NOT_APPLICABLE if record.set_aside.is_repeated else UNKNOWN, record.set_aside.reason)
+    if record.assertions is not None and decision.verdict == PASS:
+        decision = _asserted(record.assertions, interference(record))
+    return _worst(decision, [Decision(check.verdict, check.message) for check in record.weaknesses])
+
+
+def _worst(own: Decision, others: Sequence[Decision]) -> Decision:
+    objections = [other for other in others if other.verdict != PASS]
+    verdict = merge(decision.verdict for decision in (own, *objections))
+    if verdict == own.verdict:
+        return own
+    cause = next(other.reason for other in objections if other.verdict == verdict)
+    return Decision(verdict, cause if own.verdict == PASS else f"{cause}; {own.reason}")
+
+
+def _asserted(assertions: Assertions, changes: str) -> Decision:
+    test = assertions.outcome
+    if test.verdict == FAIL and changes:
+        return excused(changes, test.reason)
+    if test.verdict != PASS:
+        return test
+    if not assertions.calls:
+        return Decision(UNKNOWN, "the test passed, but no client measured the application during the fault")
+    return Decision(PASS, f"{test.reason}; {assertions.failed:,} of {assertions.calls:,} calls failed")
+
+
+def _of_block(record: ExperimentRecord) -> Decision:
     decision = _undisturbed(record)
     changes = interference(record)
     is_invalid = any(change.influence is Influence.INVALIDATES for change in record.interference)
@@ -70,17 +92,6 @@ def _undisturbed(record: ExperimentRecord) -> Decision:
     return decision
 
 
-def with_checks(result: Result, checks: Sequence[Check]) -> Result:
-    """Return a result that joins an experiment and further checks on it. It has the worst of their verdicts."""
-    counted = [check for check in checks if check.affects_verdict and check.verdict != PASS]
-    verdict = merge([result.verdict, *(check.verdict for check in counted)])
-    reason = result.reason
-    if verdict != result.verdict:
-        cause = next(check.message for check in counted if check.verdict == verdict)
-        reason = cause if result.verdict == PASS else f"{cause}; {reason}"
-    return replace(result, verdict=verdict, reason=reason, checks=[*result.checks, *checks])
-
-
 def stop_check(stop: Stop) -> Check:
     """Return the check for a stop condition. It fails if the condition was met during the fault, and never passes."""
     during_fault = stop.since_injection_s is not None
@@ -112,12 +123,18 @@ def _unproven(record: ExperimentRecord) -> Decision | None:
 
 
 def _failed(record: ExperimentRecord) -> Decision | None:
-    """A target or a check failed, or the cluster stayed unhealthy although somebody was watching."""
-    failures = [explain(target) for target in record.targets if target.verdict == FAIL]
-    failures += _checks_with(FAIL, record)
-    if not (record.healthy or record.interrupted or record.lost_access):
-        failures += record.problems or ["not healthy again"]
-    return Decision(FAIL, "; ".join(failures)) if failures else None
+    """A target or a check failed, or the cluster stayed unhealthy although somebody was watching.
+
+    If weaknesses explain all of that, they decide, so that it is confirmed first and can be waived.
+    """
+    late = [target for target in record.targets if target.verdict == FAIL]
+    failures = {explain(target): record.has_explained_outages and target.kind == "app" for target in late}
+    failures |= dict.fromkeys(_checks_with(FAIL, record), False)
+    if record.awaited_health and not (record.healthy or record.interrupted or record.lost_access):
+        failures |= dict.fromkeys(record.problems or ["not healthy again"], record.has_explained_health)
+    if not failures:
+        return None
+    return _ENDED if all(failures.values()) else Decision(FAIL, "; ".join(failures))
 
 
 def _uncertain(record: ExperimentRecord) -> Decision | None:
@@ -144,7 +161,7 @@ def _passed(record: ExperimentRecord) -> Decision:
         return Decision(PASS, "no caller hangs, and each recovers by itself")
     limited = _limited_targets(record)
     if not limited:
-        return Decision(PASS, "the fault was proven and has ended")
+        return _ENDED
     # A target that exceeds its limit by less than its error bar passes too.
     within = all(target.longest_outage_s <= (target.budget_s or 0) for target in limited)
     summary = "within every limit" if within else "no outage is proven to exceed its limit"
@@ -168,15 +185,3 @@ def _checks_with(verdict: Verdict, record: ExperimentRecord) -> list[str]:
 
 def _describe(check: Check) -> str:
     return f"{check.name}: {check.message}"
-
-
-def without_blame(result: Result, decision: Decision) -> Result:
-    """Return a result with this decision, in which no target, check or dependency counts against the application."""
-    return replace(
-        result,
-        verdict=decision.verdict,
-        reason=decision.reason,
-        targets=[replace(target, verdict=UNKNOWN, budget_s=None) for target in result.targets],
-        checks=[replace(check, verdict=UNKNOWN) if check.verdict == FAIL else check for check in result.checks],
-        dependencies=[],
-    )

@@ -1,4 +1,4 @@
-"""The block, in which every fault is injected.
+"""The block, which runs every experiment.
 
     preflight → record the rollback → inject → verify → [the caller's code] → roll back → wait for health
 
@@ -15,12 +15,18 @@ from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from dataclasses import dataclass, field
 from functools import partial
 
+from msgspec.structs import replace
+
 from evenkeel.base import progress
-from evenkeel.base.crash import raise_if_crash
+from evenkeel.base.crash import raise_if_crash, reporting_crashes
+from evenkeel.chaos.checks.history import History
+from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.context.experiment_context import OtherFaults
+from evenkeel.chaos.experiment.block_clients import BlockClients
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.experiment.steps import injection, interference, preparation, recovery, stop_conditions, sustaining
 from evenkeel.chaos.faults.fault_checks import Ending, by_type
 from evenkeel.chaos.history.outside_changes import ChangeWatcher, OwnWrites
@@ -70,14 +76,20 @@ class Block:
             ...
         block.conclusion().result()
 
+    A caller that causes the disruption itself calls `begin` instead, after `guard` if it changes the cluster through
+    Evenkeel. Without `guard` and `prepare`, the block only reads.
+
     The steps may be called from any thread, and run one at a time. Each raises `StepError` if it fails, `Stopped` if a
     stop condition triggers, and `InternalError` if Evenkeel crashes. `conditions` are further stop conditions.
     """
 
-    clean_up_timeout_s = safety_session.ROLLBACK_TIMEOUT_S
-
-    def __init__(self, run: ExperimentRun, conditions: Sequence[Condition] = ()) -> None:
+    def __init__(
+        self, run: ExperimentRun, conditions: Sequence[Condition] = (), clients: BlockClients | None = None
+    ) -> None:
         self.run = run
+        self.clients = clients or BlockClients(run)
+        self.clean_up_timeout_s = safety_session.ROLLBACK_TIMEOUT_S
+        self._history: History | None = None
         self._own_conditions = conditions
         self._stack = _Stack()
         self._watching = ExitStack()
@@ -111,19 +123,39 @@ class Block:
                 raise
             self._close(evaluate=True)
 
-    def prepare(self) -> None:
-        """Run the preflight checks, start the watchdog, choose the victim and record its rollback."""
+    def guard(self) -> None:
+        """Run the preflight checks, and start the watchdog."""
         run = self.run
         with self._step():
             progress.report(f"{run.experiment.name}: preflight and baseline")
             self._account_for_others()
-            self._check()
+            preparation.check(run)
+            self.clients.check()
             if sessions := [other.session for other in self._other_runs() if other.session is not None]:
                 run.session = sessions[0]
                 self._earlier_entries = frozenset(entry.id for entry in run.session.journal.entries())
-            self._start_watching()
+            preparation.start_watchdog(run)
+
+    def begin(self) -> None:
+        """Start the clients for a disruption that the caller causes."""
+        with self._step():
+            self.clients.start()
+            self.run.times.injected = self.run.times.proven = self.run.clock.now()
+
+    def prepare(self) -> None:
+        """Call `guard`, start the clients, choose the victim and record its rollback."""
+        with self._stack.step_lock:
+            self.guard()
+            self._choose_victim()
+
+    def _choose_victim(self) -> None:
+        run = self.run
+        with self._step():
+            preparation.start_observer(run)
             self._changes.watch(interference.workloads(run))
-            self._prepare()
+            self.clients.start()
+            injection.prepare(run)
+            self.clients.before_injection()
             self._changes.watch(dict.fromkeys(run.victim.paths, run.victim.fields))
 
     def require_sustainable(self) -> None:
@@ -145,7 +177,7 @@ class Block:
                 raise preparation.NotStartedError("not started: its block had ended")
             recovery.note_ended_effects(self._stack.runs)
             injection.read_evidence(self.run)
-            conditions = self._conditions()
+            conditions = [*self.clients.conditions(), *self._own_conditions, *stop_conditions.on_prometheus(self.run)]
             stop_conditions.require_clear(conditions)
             self._watching.enter_context(self.run.monitor.watching(conditions, self._roll_back_for_caller))
             self._sustainer.start()
@@ -153,7 +185,8 @@ class Block:
                 injection.inject(self.run)
             if self.run.victim.fields:
                 self._changes.read()
-            self._verify()
+            with self.clients.verifying():
+                injection.verify(self.run)
 
     def run_to_end(self) -> None:
         """Take the started fault's `Ending` now, as a part of its injection, instead of at the end of the block."""
@@ -165,7 +198,8 @@ class Block:
     def wait_for_recovery(self) -> None:
         """Wait until everything has recovered that can while the fault lasts. `run.recovered` says whether it did."""
         with self._step():
-            self._observe()
+            recovery.observe(self.run, self.clients.status)
+            self.clients.after_observation()
 
     def stop(self) -> None:
         """Roll the fault back and wait for a healthy cluster. A second call does nothing."""
@@ -188,41 +222,29 @@ class Block:
             elif run.fault.hits_only_pods:
                 interference.yield_quota(run)
             self._roll_back()
-            if run.times.injected < NEVER:
+            if run.times.injected < NEVER and run.awaits_health:
                 self._await_health()
 
+    @property
+    def history(self) -> History:
+        """What has happened. Until the block has closed, and if it was aborted, that lacks its clients' calls."""
+        if self._history is not None:
+            return self._history
+        history = collection.of_block(self.run, self.clients.measurement)
+        return replace(history, record=replace(history.record, needs_limit=self.clients.has_limits))
+
+    def verify_recovery(self, *, next_fault: float = NEVER, max_wait_s: float = metrics.MAX_SCRAPE_WAIT_S) -> None:
+        """Add Prometheus' series to the history of the closed block, as `metrics.read` does, unless it has them."""
+        history, until = self._history, self.clients.measurement.probed_until
+        if history is not None and history.record.injected and history.metrics is None and not self.run.interrupted:
+            with reporting_crashes():
+                series = metrics.read(self.run, probed_until=until, next_fault=next_fault, max_wait_s=max_wait_s)
+            self._history = replace(history, metrics=series)
+
     def conclusion(self) -> Conclusion:
-        """Return what the block has shown: it passes if the fault was proven and the cluster is healthy again."""
-        return collection.of_block(self.run)
-
-    # A block with clients of its own extends these parts of the steps.
-
-    def _check(self) -> None:
-        preparation.check(self.run)
-
-    def _start_watching(self) -> None:
-        preparation.start_watchdog(self.run)
-        preparation.start_observer(self.run)
-
-    def _prepare(self) -> None:
-        injection.prepare(self.run)
-
-    def _conditions(self) -> list[Condition]:
-        return [*self._own_conditions, *stop_conditions.on_prometheus(self.run)]
-
-    def _verify(self) -> None:
-        injection.verify(self.run)
-
-    def _observe(self) -> None:
-        recovery.observe(self.run, recovery.Clients(self.run))
-
-    def _wait_healthy(self) -> None:
-        problem = recovery.wait_healthy(self.run, recovery.Clients(self.run))
-        if problem and not self.run.is_nested:  # an enclosing fault may be the cause, and its block waits again
-            self.run.problems.append(problem)
-
-    def _run_final_checks(self) -> None:
-        """Read the evidence that the clean-up removes."""
+        """Judge the history. Without probes, a block passes if its fault was proven and the cluster is healthy."""
+        with reporting_crashes():
+            return judge(history := self.history, history.policy)
 
     def _clean_up(self) -> None:
         run = self.run
@@ -231,9 +253,6 @@ class Block:
         if run.session is not None:
             failed = run.session.clean_up(self.clean_up_timeout_s, keep=self._earlier_entries).failed
             run.problems += [f"not undone: {text}; run `evenkeel cluster heal`" for text in failed]
-
-    def _evaluate(self) -> None:
-        """Read what the conclusion needs after the clean-up."""
 
     @contextmanager
     def _step(self) -> Iterator[None]:
@@ -292,14 +311,18 @@ class Block:
                 try:
                     self._try(self._roll_back)
                     if evaluate:
-                        self._try(self._run_final_checks)
+                        self._try(self.clients.read_evidence)
                         self._try(partial(interference.record_deleted_pods, run, self._stack.runs))
                 finally:
                     self._try(self._changes.stop)
-                    self._try(self._clean_up)
+                    try:
+                        self._try(self.clients.stop)
+                    finally:
+                        self._try(self._clean_up)
             run.trigger = run.monitor.trigger
         if evaluate:
-            self._evaluate()
+            with reporting_crashes():
+                self._history = self.clients.history()
 
     def _try(self, step: Callable[[], None]) -> None:
         try:
@@ -372,7 +395,11 @@ class Block:
         context = self.run.context
         in_place = self._others_in_place()
         context.other_faults = _faults_of([block.run for block in in_place])
-        self._wait_healthy()
+        problem = recovery.wait_healthy(self.run, self.clients.status)
+        if problem and (self.clients.has_limits or not self.run.is_nested):  # or else the enclosing block waits again
+            self.run.problems.append(problem)
+        if not self.run.is_ending_early:
+            self.clients.after_recovery()
         runs = [self.run, *self._inner_runs]
         applications = context.all_applications
         if self.run.times.healthy < NEVER and not any(map(context.is_hit_by_others, applications)):

@@ -65,6 +65,7 @@ class ExperimentRun(msgspec.Struct):
     session: SafetySession | None = None
 
     has_test_code: bool = False  # it runs within the block, and may change the cluster itself
+    awaits_health: bool = True  # False: the caller waits for what its next step needs
     aimed_at_control_plane: bool = False
     victim: Victim = NO_VICTIM
     injection: Injection = msgspec.field(default_factory=Injection)

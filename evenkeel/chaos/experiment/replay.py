@@ -48,7 +48,7 @@ def _judge_again(saved: Result, path: Path, policy: Path | None) -> Result:
         raise HistoryError(f"{path} contradicts itself ({error!r}); use the file as Evenkeel wrote it") from error
     for check in saved.checks:
         if check.name == audits.CHECK_NAME:  # the audits ran around the block
-            conclusion = conclusion.with_audit(check)
+            conclusion = conclusion.with_facts(audit=check)
     return conclusion.result()
 
 

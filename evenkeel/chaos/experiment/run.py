@@ -1,4 +1,4 @@
-"""Runs an experiment: a measured block that lasts until the cluster has recovered."""
+"""Runs an experiment: a block with probes, which lasts until the cluster has recovered."""
 
 from __future__ import annotations
 
@@ -14,7 +14,9 @@ from evenkeel.chaos.checks.starvation import SHARED_MACHINE_CHECK
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.prober.sample import ERRORS, Outcome
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.measured_block import MeasuredBlock
+from evenkeel.chaos.experiment.block import Block
+from evenkeel.chaos.experiment.block_clients import Probes
+from evenkeel.chaos.experiment.conclusion import grafana, history_file
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.experiment import Experiment
@@ -28,14 +30,12 @@ logger = logging.getLogger("evenkeel.experiments")
 _STALLS = (ERRORS[Outcome.SKIPPED], ERRORS[Outcome.UNSEEN])
 
 
-def run(
-    experiment: Experiment, settings: Settings, fault: Fault, *, may_repeat: bool = True, audits: Audits | None = None
-) -> Result:
+def run(experiment: Experiment, settings: Settings, fault: Fault, *, audits: Audits | None = None) -> Result:
     """Inject a fault, measure the outages, and undo it. Errors are in the result's verdict and reason.
 
     When this returns, everything is undone, or the result says what is not and the watchdog keeps trying. An
     experiment that has no verdict because other work starved the machine, or because others changed its target, is run
-    once more if `may_repeat`. `audits` run before and after it.
+    once more. `audits` run before and after it.
 
     Raises:
         InternalError: Evenkeel crashed. The fault was rolled back.
@@ -45,12 +45,12 @@ def run(
     conclusion, repeatable, hit = _attempt(experiment, settings, fault)
     first, changes = conclusion.result(), conclusion.record.interference
     disturbance = first.interference or conclusion.record.starvation or _stall(conclusion.record)
-    if repeated := may_repeat and repeatable and bool(disturbance) and first.verdict == UNKNOWN:
+    if repeated := repeatable and bool(disturbance) and first.verdict == UNKNOWN:
         progress.report(f"{disturbance}; trying once more")
         second = _attempt(experiment, settings, fault)[0]
         conclusion, changes = _choose_attempt(conclusion, second), changes + second.record.interference
     if audits is not None and conclusion.record.injected:
-        conclusion = conclusion.with_audit(audits.after(hit, {change.subject for change in changes}))
+        conclusion = conclusion.with_facts(audit=audits.after(hit, {change.subject for change in changes}))
     return replace(conclusion.result(), repeated=repeated)
 
 
@@ -94,20 +94,25 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             False,
             None,
         )
-    block = MeasuredBlock(experiment_run)
+    block = Block(experiment_run, clients=Probes(experiment_run))
     with block.opened():
         block.prepare()
         block.start()
         if not catalogue.is_built_in(fault):
             block.run_to_end()  # a user's file says itself how long its fault lasts
         block.wait_for_recovery()
+    block.verify_recovery()
     conclusion = block.conclusion()
+    if conclusion.record.injected:
+        conclusion = history_file.keep(block.history, conclusion, settings.run_directory, experiment_run.id)
+    if note := grafana.annotate_run(settings, experiment_run.profile, conclusion.result()):
+        conclusion = conclusion.with_note(note)
     built_in = catalogue.is_built_in(fault)  # the actions of a user's own file may not be repeatable
     record = conclusion.record
     has_ended_well = experiment_run.recovered and not record.problems
     if record.interference:
         has_ended_well = (record.healthy or not record.injected) and not record.interrupted
-    repeatable = built_in and has_ended_well and record.stop is None
+    repeatable = built_in and has_ended_well and record.stop is None and not experiment_run.interrupted
     hit = {str(app) for app in experiment_run.context.applications}
     hit.update(uid for footprint in experiment_run.injection.footprints for uid in footprint.uids)
     return conclusion, repeatable, hit if fault.hits_only_pods else None

@@ -13,18 +13,23 @@ from evenkeel.base.crash import raise_if_crash, reporting_crashes
 from evenkeel.chaos.checks.audits import Audits, for_cluster
 from evenkeel.chaos.clients.probes import startup
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import preflight
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.run import run as run_one
 from evenkeel.chaos.experiment.steps import admission, consent, injection, preparation, selection
 from evenkeel.chaos.faults import experiment
 from evenkeel.chaos.faults.catalogue import fault as find
+from evenkeel.chaos.faults.changes.observed import ObservedChange
+from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.experiment import Experiment, UnknownExperimentError
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.files import custom
+from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.safety import lease, run_namespace, safety_session
 from evenkeel.chaos.safety.journal import JournalError
+from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError
 
@@ -95,6 +100,18 @@ def experiment_of(fault: Fault) -> Experiment:
         healthy_within_s=fault.timing.healthy_within_s,
         settle_s=fault.timing.settle_s,
     )
+
+
+def without_fault(name: str, settings: Settings, permissions: tuple[Permission, ...] = ()) -> ExperimentRun:
+    """Return the run of a block whose caller causes the disruption, proves it, and waits for the recovery."""
+    change = ObservedChange()
+    change.id, change.finish = name, None
+    change.requirements = Requirements(permissions=permissions)
+    change.disruption = Disruption(only_pods=True)
+    settings = msgspec.structs.replace(settings, app=(), on=None)
+    opened = preparation.open_run(Experiment(name=name, fault=name, target=""), settings, change)
+    opened.has_test_code, opened.awaits_health = True, False
+    return opened
 
 
 def run(name: str, settings: Settings, target: str = "", audits: Audits | None = None) -> Result:

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
-if TYPE_CHECKING:  # the prober imports this module, and must start quickly
-    from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes
 
 
 class Call(Struct, frozen=True, gc=False):

@@ -7,7 +7,6 @@ import time
 import msgspec
 
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.result import timestamp
 
 
 class FaultTimes(msgspec.Struct, kw_only=True):
@@ -39,4 +38,6 @@ class Clock(msgspec.Struct, frozen=True):
 
     def format_timestamp(self, monotonic_s: float) -> str:
         """Format a monotonic time as a timestamp for run.json."""
+        from evenkeel.chaos.result import timestamp  # the prober imports this module, and must start quickly
+
         return timestamp(self.to_unix_time(monotonic_s))

@@ -22,7 +22,7 @@ from evenkeel.chaos.experiment.steps.preparation import open_run
 from evenkeel.chaos.faults import catalogue as faults
 from evenkeel.chaos.load import manifests
 from evenkeel.chaos.load.apply import Applier
-from evenkeel.chaos.load.load_block import InjectionBlock, LoadTestError
+from evenkeel.chaos.load.load_block import LoadTestError, around_fault
 from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import Sampler, Workload, sample_workload
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
@@ -143,7 +143,7 @@ class LoadContext:
         """
         experiment, fault = find_experiment(fault_id, target)
         run = open_run(experiment, replace(self.settings, app=f"{self.namespace}/{deployment}"), fault)
-        with InjectionBlock(run, self.safety).entered():
+        with around_fault(run):
             self.mark("acted", f"{fault.id} {fault.title}: {run.victim.name}", at=run.times.injected)
             if any((locust.expected_end() or 0.0) <= run.times.injected for locust in self.traffic.values()):
                 raise LoadTestError(

@@ -22,12 +22,14 @@ from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.clients.traffic.objectives import ObjectiveError
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.runner import without_fault
 from evenkeel.chaos.load import catalogue, own_figures
 from evenkeel.chaos.load.catalogue import UsageError
 from evenkeel.chaos.load.context import SERVICE_UNDER_TEST, LoadContext, NotApplicableError, node_port_url
 from evenkeel.chaos.load.evaluation import Evaluation, verdict
-from evenkeel.chaos.load.load_block import ScenarioBlock
+from evenkeel.chaos.load.load_block import around_scenario
 from evenkeel.chaos.load.operations import LedgerError
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, PROBES_VARIANT, USER_VARIANTS, LoadScenario
@@ -96,7 +98,9 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         raise UsageError(
             "to run a load test against your own service, give both --app-url URL and --app NAMESPACE/DEPLOYMENT"
         )
-    block = ScenarioBlock(scenario.name, settings, OBSERVE_PERMISSIONS + (() if own_service else DEPLOY_PERMISSIONS))
+    block = Block(
+        without_fault(scenario.name, settings, OBSERVE_PERMISSIONS + (() if own_service else DEPLOY_PERMISSIONS))
+    )
     cluster = block.run.context.cluster
     result = Result(
         name=scenario.name,
@@ -114,7 +118,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     try:
         if not (variant == OWN_SERVICE_VARIANT or cluster.confined_to):  # the block refuses a confined run
             node_port_url(cluster)
-        with block.entered():
+        with around_scenario(block):
             context = _create_context(block.run, settings, variant)
             context.rates = rates
             result.target = str(settings.app) if own_service else f"{context.namespace}/{SERVICE_UNDER_TEST}"

@@ -54,7 +54,7 @@ def omission(
     broken = {each for service in trial.restarted for each in application.callers_of(service)}
     gaps = [each for each in relevant if each.service not in broken and trial.gap_s(each) > control_group.MAX_GAP_S]
     # A power cut has probes of its own, which judge the outage and outlast that of the API.
-    cuts_power = trial.fault.hits_nodes and trial.fault.kind is not Scenario.DRAIN
+    cuts_power = trial.fault.cuts_power
     reasons += [
         f"{each.name} was not measured throughout the fault" for each in gaps if each.is_users or not cuts_power
     ]
@@ -77,7 +77,7 @@ def omission(
     if reasons:
         return Untested(subject, Omission.NOT_MEASURED, reasons[0])
     is_seen = any(each.is_real for each in relevant) or (subject.scenario is not None and bool(relevant))
-    has_own_probes = bool(result.targets) and trial.fault.hits_nodes
+    has_own_probes = any(target.kind == "app" for target in result.targets) and trial.fault.hits_nodes
     return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)
 
 

@@ -16,7 +16,7 @@ from evenkeel.chaos.context.application import Application, fixed_selector
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.conclusion.disruptions import Subject
-from evenkeel.chaos.experiment.observed_block import ObservationPlan
+from evenkeel.chaos.experiment.observation import ObservationPlan
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.history.follower import FORBIDDEN, NODES_PATH
 from evenkeel.chaos.prove.estimation import Estimates, estimate
@@ -133,7 +133,9 @@ def _find_subjects(
             other_ports = _tcp_ports(estimates.snapshot, name)[1:]
         for targets, is_inside in ((outside, False), (from_pods, True)):
             subjects += [
-                Subject(service.row, replace(each, service=name), _needs(rows, name), is_inside, other_ports)
+                Subject(
+                    service.row, replace(each, service=name), _needs(rows, name), is_inside, other_ports, service.names
+                )
                 for each in targets
             ]
     if not subjects and probe_pods:

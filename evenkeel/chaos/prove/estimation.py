@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from evenkeel.base.profile import measurements
-from evenkeel.base.profile.acceptance import debt
+from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.dependencies import Edge, Observations
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.matrix import Matrix
@@ -70,7 +70,7 @@ def estimate(
     profile = replace(profile, measured_dependencies=tuple(entries))
     matrix = estimate_matrix(snapshot, profile, scope.service)
     application = survey(snapshot, profile, scope.rows(matrix), *scope.namespaces)
-    application = dataclasses.replace(application, debt=debt(profile, settings.environment, today))
+    application = dataclasses.replace(application, acceptance=Acceptance.of(profile, today, settings.environment))
     owners = build_model(snapshot, profile).cluster.owners if matrix.rows else ()
     loads = {owner.reference: owner.load for owner in owners if owner.load is not None}
     if scope.service:

@@ -9,7 +9,6 @@ from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from math import inf
-from typing import NamedTuple
 
 from msgspec import structs
 
@@ -17,32 +16,28 @@ from evenkeel.base import progress
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.base.result.plan import Stage, Subject
-from evenkeel.base.result.verdict import merge
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import ongoing_outages, starvation
-from evenkeel.chaos.checks.corroboration.corroborate import corroborate
-from evenkeel.chaos.checks.verdict import with_checks
 from evenkeel.chaos.clients.outages import compute_outage
-from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S, until_timeout
+from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment import run
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import collection
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.block_clients import BlockClients, ClusterProbes, Probes
 from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.history import pod_lives
-from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove import control_group, durations, experiments, services
 from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.experiments import Prepared
+from evenkeel.chaos.prove.fault_history import has_lasting_damage
 from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import STEADY_S, Trial
-from evenkeel.chaos.result import PASS, Result, Target, checked, parse_timestamp
+from evenkeel.chaos.result import checked
 from evenkeel.kube.clusters.cluster import ClusterError
 
 BASELINE_TIMEOUT_S = 20.0
@@ -60,18 +55,18 @@ class UnmeasuredError(Exception):
         self.subjects = subjects
 
 
-class Injected(NamedTuple):
-    """What the blocks of a fault have shown."""
+class _CpuReadings(BlockClients):
+    """Shows whether a fault without probes of its own has overloaded the nodes' machine."""
 
-    result: Result
-    times: FaultTimes | None = None  # None: the fault ended early
-    unused: Sequence[str] = ()  # the targets whose calls were never made
-    outermost: ExperimentRun | None = None  # the run whose recovery Prometheus has yet to verify
+    def start(self) -> None:
+        self.measurement.read_cpu_usage(self.run)
+
+    read_evidence = start
 
 
 @dataclass
 class Executor:
-    """Runs faults under `traffic`. Errors of a fault are in its result's verdict and reason."""
+    """Runs faults under `traffic`. Errors of a fault are in the histories of its blocks."""
 
     traffic: Traffic
     repairer: Repairer
@@ -85,8 +80,8 @@ class Executor:
         remaining_s: float = inf,
         long_baseline: bool = False,
         watch_s: float = 0.0,
-    ) -> tuple[Result, Trial | None]:
-        """Return the fault's result, and its trial unless it did not run to its end.
+    ) -> tuple[list[Block], Trial | None]:
+        """Return the fault's closed blocks, the outermost first, and its trial unless it did not run to its end.
 
         Raises:
             ClusterError: The cluster can't be read, or the clients can't be started.
@@ -102,9 +97,13 @@ class Executor:
                 self._require_clients(application, application.clients, fault, steady)
             application = replace(application, failing=frozenset(self.repairer.broken))
             kills = self._liveness_kills(application)
-            result, times, unused, outermost = self._inject(application, fault, settings, remaining_s)
-            if times is None or self.repairer.was_interrupted():
-                return result, None
+            blocks, unused = self._inject(application, fault, settings, remaining_s)
+            if self.repairer.was_interrupted():
+                return blocks, None
+            if any(map(_has_ended_early, blocks)):
+                blocks[0].verify_recovery()
+                return blocks, None
+            times = blocks[0].run.times
             healthy = min(times.healthy, time.monotonic())
             self._watch(application, fault, times.injected, healthy, max(WATCH_S, watch_s))
             requests = traffic.requests()
@@ -112,7 +111,7 @@ class Executor:
                 fault=fault,
                 injected=times.injected,
                 in_place=times.injection_finished,
-                lifted=times.rollback_started,
+                lifted=min(block.run.times.rollback_started for block in blocks),
                 healthy=healthy,
                 ended=time.monotonic(),
                 requests=[each for each in requests if each.name in steady],
@@ -122,12 +121,11 @@ class Executor:
                 failing=traffic.failing() - self.repairer.broken,
                 liveness_kills=self._liveness_kills(application) - kills,
                 unused=unused,
-                cpu_wait=result.cpu_wait,
+                cpu_wait=starvation.cpu_wait_since(blocks[0].history.cluster.cpu_usage, times.injected),
             )
-        if not experiments.needs_own_probes(fault, settings):
-            result = structs.replace(result, targets=_targets(application, trial))
-        if outermost is not None:
-            result = _verified(outermost, result, trial)
+        blocks[0].verify_recovery(max_wait_s=0 if has_lasting_damage(application, trial) else metrics.MAX_SCRAPE_WAIT_S)
+        if self.repairer.was_interrupted():
+            return blocks, None
         overload = control_group.overload(trial, application)
         if overload:  # what is only slow needs time, and a restart adds load
             traffic.wait_until_steady(trial.failing, WARM_UP_S)
@@ -135,7 +133,7 @@ class Executor:
             for each in control_group.members(trial, application):
                 if not each.is_failing and len(trial.failures(each)) < control_group.MIN_BYSTANDER_FAILURES:
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
-        return result, self.repairer.after(application, trial, is_overloaded=bool(overload))
+        return blocks, self.repairer.after(application, trial, is_overloaded=bool(overload))
 
     def _require_clients(
         self, application: Application, clients: Clients, fault: PlannedFault, steady: set[str]
@@ -170,15 +168,13 @@ class Executor:
 
     def _inject(
         self, application: Application, fault: PlannedFault, settings: Settings, remaining_s: float
-    ) -> Injected:
-        prepared = experiments.prepare(application, fault, settings, remaining_s)
-        if experiments.needs_own_probes(fault, settings):
-            result = run.run(*prepared[0], may_repeat=False)
-            return Injected(result, _times_of(result))
-        blocks = [self._block(each, is_inner=index > 0) for index, each in enumerate(prepared)]
+    ) -> tuple[list[Block], list[str]]:
+        """Return the closed blocks, and the targets whose calls were never made."""
+        outermost, *inner = experiments.prepare(application, fault, settings, remaining_s)
+        beside_traffic = ClusterProbes if fault.hits_nodes else _CpuReadings
+        blocks = [self._block(outermost, Probes if experiments.needs_own_probes(fault, settings) else beside_traffic)]
+        blocks += [self._block(prepared, BlockClients, is_inner=True) for prepared in inner]
         unused: list[str] = []
-        cluster = self.traffic.context.cluster
-        usage_before = cluster.cpu_usage()
         with ExitStack() as stack:
             if fault.kind is Stage.SLOW:
                 stack.enter_context(self.traffic.doubled([subject.service for subject in fault.subjects]))
@@ -193,17 +189,11 @@ class Executor:
                 unused = _unused(block, fault)
             else:
                 block.wait_for_recovery()
-                if fault.kind is Scenario.ROLLOUT and not block.run.recovered:
+                if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or block.clients.has_limits):
                     block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
-                if fault.kind is Scenario.ROLLOUT:
+                if fault.kind in (Scenario.ROLLOUT, Scenario.DRAIN):
                     self._pause_before_rollback(block, self._expected_to_recover(application, fault))
-        result = _merged([collection.of_block(block.run).result() for block in blocks])
-        runs = [block.run for block in blocks]
-        if any(each.times.injected == inf or each.cut_short for each in runs):
-            return Injected(result)
-        times = structs.replace(runs[0].times, rollback_started=min(each.times.rollback_started for each in runs))
-        result.cpu_wait = starvation.cpu_wait_since([usage_before, cluster.cpu_usage()], times.injected)
-        return Injected(result, times, unused, runs[0])
+        return blocks, unused
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:
         """Wait until no proxy or resolver can lead a starting pod to these Services."""
@@ -213,7 +203,7 @@ class Executor:
                 return
 
     def _pause_before_rollback(self, block: Block, services: Collection[str]) -> None:
-        """Keep the outages of a rollout and of its rollback apart, or they would count as one long outage."""
+        """Wait for the end of an outage, which the rollback could otherwise end, or prolong with one of its own."""
         for _ in attempts(RESPOND_WITHIN_S + EPISODE_GAP_S, PAUSE_POLL_S):
             block.run.monitor.check()
             awaited = (each for each in self.traffic.requests() if each.service in services)
@@ -227,13 +217,13 @@ class Executor:
         }
         return (application.affected(fault) | (set() if stuck else {""})) - self.repairer.broken - stuck
 
-    def _block(self, prepared: Prepared, *, is_inner: bool) -> Block:
+    def _block(self, prepared: Prepared, clients: type[BlockClients], *, is_inner: bool = False) -> Block:
         experiment, settings, fault = prepared
         if is_inner:  # the outermost block waits for all, once nothing is in place any more
             experiment = structs.replace(experiment, healthy_within_s=0)
         block_run = preparation.open_run(experiment, settings, fault)
         on_outage = stop_conditions.on_outage(block_run, partial(self._outage_over, block_run.times))
-        return Block(block_run, [stop_conditions.on_watchdog(block_run), *on_outage])
+        return Block(block_run, [stop_conditions.on_watchdog(block_run), *on_outage], clients(block_run))
 
     def _outage_over(self, times: FaultTimes, limit_s: float) -> str:
         for each in self.traffic.requests():
@@ -260,17 +250,11 @@ class Executor:
                 self.traffic.wait_until_steady(awaited, RESPOND_WITHIN_S, since=healthy)
 
 
-def _verified(outermost: ExperimentRun, result: Result, trial: Trial) -> Result:
-    """Return the result with what Prometheus shows of the recovery.
-
-    A service that still fails is a weakness, which is confirmed and can be waived. Prometheus then only illustrates
-    it, and is not waited for, so that a late recovery is not taken for the effect of the repair.
-    """
-    recorded = metrics.read(outermost, max_wait_s=0 if trial.failing else metrics.MAX_SCRAPE_WAIT_S)
-    corroboration, checks = corroborate(recorded, outermost.profile.corroboration.errors, result.targets)
-    if trial.failing:
-        checks = [structs.replace(check, affects_verdict=False) for check in checks]
-    return with_checks(structs.replace(result, corroboration=corroboration), checks)
+def _has_ended_early(block: Block) -> bool:
+    times = block.run.times
+    # A fault on calls has no proof if they are never made, which its trial shows.
+    awaited = (times.proven, times.rollback_finished) if block.clients.has_limits else (times.injected,)
+    return inf in awaited or block.run.cut_short
 
 
 def _hold(block: Block, until: float) -> None:
@@ -283,53 +267,3 @@ def _unused(block: Block, fault: PlannedFault) -> list[str]:
         states = edge_filters.read_states(block.run.context, block.run.victim)
         return [target for number, target in enumerate(fault.targets) if not edge_filters.hit_packets(states, number)]
     return []
-
-
-def _merged(results: Sequence[Result]) -> Result:
-    """Return the result of nested blocks: that of the outermost, with what the others hit and why they did not pass."""
-    started = [each for each in results if each.injected or each.verdict != PASS]
-    reasons = dict.fromkeys(each.reason for each in started if each.verdict != PASS)
-    return structs.replace(
-        results[0],
-        target="; ".join(each.target for each in results),
-        verdict=merge(each.verdict for each in started),
-        reason="; ".join(reasons) or results[0].reason,
-        interference="; ".join(dict.fromkeys(result.interference for result in results if result.interference)),
-        stop_reason=next(filter(None, (each.stop_reason for each in results)), ""),
-        blast_radius=list(dict.fromkeys(service for each in results for service in each.blast_radius)),
-    )
-
-
-def _times_of(result: Result) -> FaultTimes | None:
-    if not (result.injected and result.proven and result.healed) or result.stop_reason:
-        return None
-    offset = time.monotonic() - time.time()
-    injected, proven, healed, healthy = (
-        inf if text is None else parse_timestamp(text) + offset
-        for text in (result.injected, result.proven, result.healed, result.healthy)
-    )
-    return FaultTimes(injected=injected, injection_finished=proven, rollback_started=healed, healthy=healthy)
-
-
-def _targets(application: Application, trial: Trial) -> list[Target]:
-    """Return the entries of run.json for the requests that the fault may have affected."""
-    period = outages.Period(start=trial.injected, end=trial.ended, format_timestamp=Clock().format_timestamp)
-    targets = []
-    for each in trial.requests:
-        is_shown = each.is_stateless or each.is_users or trial.failures(each)
-        if not is_shown or not (each.is_users or each.service in application.affected(trial.fault)):
-            continue
-        limit_s = application.limit_s(each.service, trial.fault.kind)
-        sent = each.history.between(trial.injected - 2 * STEADY_S, inf)
-        calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], each.target)
-        until = min(each.history.end, *each.history.in_flight, inf)
-        target = outages.measure(
-            each.name, calls, period, until, limit_s=inf if limit_s is None else limit_s, timeout_s=inf
-        )
-        target = structs.replace(target, budget_s=limit_s)
-        if each.target is not None:
-            fields = {field: getattr(each.target, field) for field in ("application", "probe")}
-            fields |= {"functional": each.is_real, "by_default": not each.target.functional}
-            target = structs.replace(target, kind="app", service=each.service, **fields)
-        targets.append(target)
-    return targets

@@ -61,12 +61,12 @@ def is_namespaced(kind: Kind) -> bool:
 
 
 def needs_own_probes(planned: PlannedFault, settings: Settings) -> bool:
-    """Return whether the fault is an experiment that also measures the cluster, or judges the user's objectives."""
+    """Return whether the fault's block probes the application too: to outlast a power cut, or for the user's limits."""
     if planned.scenario is None:
         return False
     profile = settings.load_profile()
     extras = (settings.app_url, settings.app_expect, settings.data_url, profile.objectives)
-    return planned.hits_nodes or any(extras) or locustfile.configured(settings, profile) is not None
+    return planned.cuts_power or any(extras) or locustfile.configured(settings, profile) is not None
 
 
 def prepare(
@@ -96,7 +96,9 @@ def prepare(
         probed = [app for app in probed if app not in failing] or probed
         settings = replace(settings, app=tuple(probed[:MAX_PROBED_SERVICES]))
     else:
-        settings = replace(settings, app=tuple(apps[name] for name in hit))
+        working = [name for name in hit if name in planned.targets or name not in application.failing]
+        named = working or [subject.service for subject in planned.subjects]
+        settings = replace(settings, app=tuple(apps[name] for name in named))
         experiment = replace(experiment, observe_s=(0, experiment.observe_s[1]))
     if not planned.hits_nodes:
         settings = replace(settings, on=NamedWorkloads(tuple(apps[name] for name in hit)))

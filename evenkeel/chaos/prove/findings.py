@@ -9,7 +9,6 @@ from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
-from evenkeel.base.result import model
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row
 from evenkeel.base.result.measurement import at_least_as_measured, measured_cell, worst_measurement
@@ -17,12 +16,14 @@ from evenkeel.base.result.plan import Omission, PlanResult, Stage, Subject, Test
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence
 from evenkeel.base.result.verdict import merge
-from evenkeel.chaos.checks.verdict import Decision, excused, with_checks, without_blame
+from evenkeel.chaos.checks.record import SetAside
+from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.checks.verdict import excused
 from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, services, strengths
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
 from evenkeel.chaos.prove.trial import Sighting, Trial
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Verdict
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
 
 MAX_ATTEMPTS = 3  # faults that have a subject's target as their only one
@@ -38,7 +39,6 @@ class Findings:
     """The results of a run so far. `complete` adds its test to a weakness that is confirmed."""
 
     complete: Callable[[Application, Sighting], Weakness] = lambda _, sighting: sighting.weakness
-    accepted_by: Callable[[Application, Weakness], str] = lambda _, weakness: weakness.accepted_by
     cells: list[CellOutcome] = field(default_factory=list)
     calls: dict[Subject, DependencyOutcome] = field(default_factory=dict)
     tested: dict[Subject, Tested] = field(default_factory=dict)
@@ -51,7 +51,8 @@ class Findings:
     unsteady: set[str] = field(default_factory=set)  # services that have failed before a fault
     overloads: int = 0
     _unconfirmed: list[Weakness] = field(default_factory=list)
-    _results: list[Result] = field(default_factory=list)
+    _conclusions: list[Conclusion] = field(default_factory=list)
+    _results: list[Result] = field(default_factory=list)  # of those, without their weaknesses
     _served: dict[tuple[str, str], str] = field(default_factory=dict)
     _steady: set[str] = field(default_factory=set)  # services that have responded
     _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
@@ -66,8 +67,10 @@ class Findings:
         judged = [(each, _verdict_of(each)) for each in self.weaknesses]
         judged += [(each, UNKNOWN) for each in self.unconfirmed()]
         return [
-            with_checks(result, [_check(each, verdict) for each, verdict in judged if index in each.experiments])
-            for index, result in enumerate(self._results)
+            conclusion.with_facts(
+                weaknesses=tuple(_check(each, verdict) for each, verdict in judged if index in each.experiments)
+            ).result()
+            for index, conclusion in enumerate(self._conclusions)
         ]
 
     def unconfirmed(self, untested: Iterable[Untested] = ()) -> list[Weakness]:
@@ -123,18 +126,19 @@ class Findings:
         cell = self._measured_cells.get(Subject(row.name, estimate.scenario), estimate)
         return at_least_as_measured(row, cell, self._results)
 
-    def add(self, application: Application, fault: PlannedFault, result: Result, trial: Trial | None) -> None:
-        """Add a fault's result, and its trial if it ran to its end. `application` is from right before it."""
+    def add(self, application: Application, fault: PlannedFault, shown: Conclusion, trial: Trial | None) -> None:
+        """Add what a fault has shown, and its trial if it ran to its end. `application` is from before it."""
         self._attempts.update(fault.subjects if len(fault.targets) == 1 else ())
         own_probes = {
-            service.name: service.detail for service in result.services if service.evidence is Evidence.TESTED
+            service.name: service.detail for service in shown.measured.services if service.evidence is Evidence.TESTED
         }
-        result = replace(result, services=[])  # only the plan knows which of them users call
+        shown = replace(shown, measured=replace(shown.measured, services=[]))  # only the plan knows whom users call
+        result = shown.result()
         if result.interference and result.verdict is not PASS:
-            self._repeat_undisturbed(fault, result, result.reason)
+            self._repeat_undisturbed(fault, shown, result.reason)
             return
         if trial is None:
-            self._results.append(result)
+            self._keep(shown)
             for subject in fault.subjects:
                 self.give_up(subject, bare_reason(result))
             return
@@ -146,14 +150,14 @@ class Findings:
         sightings += limits.exceeded(application, trial, outcomes, sightings)
         sightings = [self._with_acceptance(application, each) for each in sightings]
         if result.interference and sightings:
-            self._repeat_undisturbed(fault, result, excused(result.interference).reason)
+            self._repeat_undisturbed(fault, shown, excused(result.interference).reason)
             return
-        result = _without_explained(result, trial, sightings)
-        is_news = result.verdict is FAIL or any(self._known(each.weakness) is None for each in sightings)
+        shown = _with_explanations(shown, trial, sightings)
+        is_news = shown.result().verdict is FAIL or any(self._known(each.weakness) is None for each in sightings)
         if is_news and (overload := control_group.overload(trial, application)):
-            self._discard(fault, result, f"the cluster was overloaded: {overload}")
+            self._discard(fault, shown, f"the cluster was overloaded: {overload}")
             return
-        self._results.append(replace(result, checks=[*result.checks, *(each.check for each in outcomes)]))
+        self._keep(replace(shown, notes=(*shown.notes, *(each.check for each in outcomes))))
         self._add_cells(rows, outcomes)
         for subject in dict.fromkeys([*fault.subjects, *(each.subject for each in sightings)]):
             seen = [each for each in sightings if each.subject == subject]
@@ -167,8 +171,13 @@ class Findings:
         self.tested_by |= {name: own_probes[name] for name in concluded & own_probes.keys()}
         in_vain = (each for each in fault.subjects if each.service in trial.unsteady)
         omissions = [self.unmeasured[each] for each in in_vain if each in self.unmeasured]
-        if result.verdict is PASS and 0 < len(omissions) == len(fault.subjects):
-            self._results[-1] = replace(self._results[-1], verdict=UNKNOWN, reason=omissions[0].reason)
+        if self._results[-1].verdict is PASS and 0 < len(omissions) == len(fault.subjects):
+            self._results.pop()
+            self._keep(self._conclusions.pop().with_facts(refusals=(omissions[0].reason,)))
+
+    def _keep(self, conclusion: Conclusion) -> None:
+        self._conclusions.append(conclusion)
+        self._results.append(conclusion.result())
 
     def suspect(self, application: Application, sightings: Iterable[Sighting]) -> None:
         """Add what the latest fault has shown for the first time, so that its fault is repeated alone."""
@@ -190,8 +199,9 @@ class Findings:
                 self._unconfirmed.append(replace(sighting.weakness, doubt="only the last repetition showed it"))
 
     def _with_acceptance(self, application: Application, sighting: Sighting) -> Sighting:
-        weakness = replace(sighting.weakness, accepted_by=self.accepted_by(application, sighting.weakness))
-        return dataclasses.replace(sighting, weakness=weakness)
+        weakness, labels = sighting.weakness, application.services[sighting.weakness.service].labels
+        accepted_by = weakness.accepted_by or application.acceptance.of_weakness(weakness, labels)
+        return dataclasses.replace(sighting, weakness=replace(weakness, accepted_by=accepted_by))
 
     def _confirm(self, application: Application, sighting: Sighting) -> None:
         self.weaknesses.append(self.complete(application, sighting))
@@ -250,7 +260,7 @@ class Findings:
                 self.tested_by.setdefault(name, request)
             revision = application.revision(subject)
             self.tested[subject] = Tested(
-                subject=subject, at=model.timestamp(), verdict=merge(verdicts), revision=revision
+                subject=subject, at=self._results[-1].finished or "", verdict=merge(verdicts), revision=revision
             )
         self._skip_pointless(application, trial, subject)
 
@@ -293,7 +303,7 @@ class Findings:
         self.tested.pop(subject, None)
         self.unmeasured[subject] = Untested(subject, Omission.NOT_MEASURED, reason)
 
-    def _discard(self, fault: PlannedFault, result: Result, reason: str) -> None:
+    def _discard(self, fault: PlannedFault, shown: Conclusion, reason: str) -> None:
         """Keep a fault's result without letting it blame anything. Its subjects get a smaller fault."""
         self.overloads += 1
         self._unclear.update(fault.subjects)
@@ -301,22 +311,21 @@ class Findings:
         given_up = [subject for subject in fault.subjects if self._attempts[subject] >= MAX_ATTEMPTS - 1]
         for subject in given_up:
             self.give_up(subject, reason)
-        targets = [replace(each, kind="overloaded", verdict=UNKNOWN, budget_s=None) for each in result.targets]
-        verdict = FAIL if result.stop_reason else UNKNOWN if given_up else NOT_APPLICABLE
-        self._results.append(replace(result, verdict=verdict, reason=reason, starvation=reason, targets=targets))
+        self._keep(shown.with_facts(set_aside=SetAside(reason, is_repeated=not given_up, is_overload=True)))
 
-    def _repeat_undisturbed(self, fault: PlannedFault, result: Result, reason: str) -> None:
+    def _repeat_undisturbed(self, fault: PlannedFault, shown: Conclusion, reason: str) -> None:
         """Keep the result of a fault that others have interfered with, without blame. Each subject gets another."""
         self._attempts.subtract(fault.subjects if len(fault.targets) == 1 else ())
         self._disturbed.update(fault.subjects)
         self._unclear.update(fault.subjects)
         self.alone.update(() if fault.hits_nodes else fault.subjects)
+        result = shown.result()
         is_final = bool(result.stop_reason or (result.injected and not result.healed))
         given_up = [subject for subject in fault.subjects if is_final or self._disturbed[subject] >= MAX_ATTEMPTS]
         for subject in given_up:
             self.give_up(subject, reason)
-        repeated = Decision(NOT_APPLICABLE, f"to be repeated, because {result.interference}")
-        self._results.append(without_blame(result, Decision(UNKNOWN, reason) if given_up else repeated))
+        reason = reason if given_up else f"to be repeated, because {result.interference}"
+        self._keep(shown.with_facts(set_aside=SetAside(reason, is_repeated=not given_up)))
 
     def _add_cells(self, rows: Sequence[Row], outcomes: Sequence[CellOutcome]) -> None:
         self.cells += outcomes
@@ -333,7 +342,7 @@ class Findings:
         self._served[call.ends] = served.label if served else ""
         if is_measured and (outcome := strengths.measure(application, trial, call)):
             self.calls[subject] = outcome
-            self._results[-1].dependencies.append(outcome)
+            self._conclusions[-1].measured.dependencies.append(outcome)
 
 
 def _verdict_of(weakness: Weakness) -> Verdict:
@@ -358,16 +367,10 @@ def _is_same(first: Weakness, second: Weakness) -> bool:
     return first.key == second.key or (is_symptom_of_other and first.service == second.service)
 
 
-def _without_explained(result: Result, trial: Trial, sightings: Collection[Sighting]) -> Result:
-    """Return the result without the failures that are weaknesses now, so that they are confirmed and can be waived."""
-    if not result.proof.proven and len(trial.unused) == len(trial.fault.targets):
-        return replace(result, verdict=NOT_APPLICABLE, reason=coverage.UNUSED)
-    others = [each.verdict for each in result.checks if each.affects_verdict]
-    others += [each.verdict for each in result.targets if each.kind != "app"]
-    is_unhealthy = result.healthy is None and not any(
-        each.weakness.kind in _UNHEALTHY or each.lasts for each in sightings
-    )
-    has_other_failure = result.stop_reason or result.healed is None or is_unhealthy or FAIL in others
-    if result.verdict is FAIL and sightings and not has_other_failure:
-        return replace(result, verdict=PASS, reason="the fault was proven and has ended")
-    return result
+def _with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Sighting]) -> Conclusion:
+    """Record which failures of a fault its trial explains."""
+    if not shown.record.proven and len(trial.unused) == len(trial.fault.targets):
+        return shown.with_facts(not_applicable=coverage.UNUSED)
+    lasts = any(each.weakness.kind in _UNHEALTHY or each.lasts for each in sightings)
+    was_rolled_back = shown.measured.healed is not None
+    return shown.with_facts(has_explained_outages=bool(sightings), has_explained_health=lasts and was_rolled_back)

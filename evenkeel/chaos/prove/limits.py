@@ -89,7 +89,7 @@ def _is_in_baseline(application: Application, service: str, cell: Cell) -> bool:
     """Return whether an audit has recorded this outage, also if it only thought it possible."""
     at_least_s = None if cell.seconds is None else max(0.0, cell.seconds - OUTAGE_JITTER_S)
     lower_bound = replace(cell, seconds=at_least_s, allowed_s=None, possible=True, chain=[])
-    return application.debt.for_cell(service, lower_bound) is not None
+    return application.acceptance.debt.for_cell(service, lower_bound) is not None
 
 
 def _weakness(application: Application, service: str, evidence: str, seconds: dict[str, float]) -> Weakness:

@@ -4,15 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
-from evenkeel.base.profile.baseline import Debt
+from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import FAULT_KINDS, Cell, Row, Scenario
 from evenkeel.base.result.plan import Stage, Subject, Untested
 from evenkeel.chaos.context import application as workloads
+from evenkeel.model.impact.outage_limit import ServiceNames
 
-Kind = Scenario | Stage
+if TYPE_CHECKING:
+    Kind = Scenario | Stage
+else:
+    Kind = str  # msgspec can't decode a union of two enums, so `PlannedFault` converts it
 KUBERNETES_API = "default/kubernetes"
 WORKLOAD_KINDS = tuple(dict.fromkeys([*FAULT_KINDS, *workloads.TEMPLATE_KINDS]))
 MAX_TARGETS = 10
@@ -26,6 +30,7 @@ class Service:
     row: Row
     aliases: frozenset[str] = frozenset()  # NAMESPACE/NAME of all Services with these pods
     headless: frozenset[str] = frozenset()  # those of them without a cluster IP
+    system: str = ""  # the product, if its pods elect a leader
     ports: int = 1  # the number of target ports of the Service that has the most
     nodes: frozenset[str] = frozenset()  # those that run a Ready pod
     replicas: int = 1
@@ -50,6 +55,12 @@ class Service:
         namespace, _, name = self.row.workloads[0].partition(" ")[2].partition("/")
         service = self.row.name.partition("/")[2] if self.row.probed_as else ""
         return workloads.Application(self.kind, namespace, name, service)
+
+    @property
+    def names(self) -> ServiceNames:
+        """What a policy can know it by."""
+        services = sorted(self.aliases) if self.row.probed_as else []
+        return ServiceNames(services, [reference.partition(" ")[2] for reference in self.row.workloads], self.system)
 
     @property
     def is_isolated(self) -> bool:
@@ -126,7 +137,7 @@ class Application:
     unavailable: Mapping[Kind, str] = field(default_factory=dict)  # why this cluster or account has no such fault
     clients: Clients | None = None  # None: they are assumed to measure everything
     is_whole: bool = False  # it has all services of its namespaces
-    debt: Debt = field(default_factory=Debt, compare=False)  # the outages that the baseline accepts
+    acceptance: Acceptance = field(default_factory=Acceptance, compare=False)
 
     def subjects(self) -> list[Subject]:
         """Return each stage of each call, a pod kill and a rollout of each service, and the cells on nodes."""
@@ -253,6 +264,9 @@ class PlannedFault:
     seconds: float = 0.0  # the estimated time from its preflight to its result
     is_required: bool = False  # it is outside the time limit
 
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "kind", Stage(self.kind) if self.kind in list(Stage) else Scenario(self.kind))
+
     @property
     def aims(self) -> list[Aim]:
         """The fault's targets with its kind."""
@@ -267,6 +281,11 @@ class PlannedFault:
     def hits_nodes(self) -> bool:
         """Whether it disrupts nodes."""
         return hits_nodes(self.kind)
+
+    @property
+    def cuts_power(self) -> bool:
+        """Whether nodes fail in it without a warning."""
+        return self.hits_nodes and self.kind is not Scenario.DRAIN
 
     def target_of(self, subject: Subject) -> str:
         """Return the target that tests a subject."""

@@ -8,19 +8,17 @@ import time
 from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import partial
 from math import inf
+from pathlib import Path
 from textwrap import shorten
 
 from msgspec.structs import replace
 
-from evenkeel.audit.waivers import today
 from evenkeel.base import progress
-from evenkeel.base.profile.acceptance import accepted_by
 from evenkeel.base.result.dependencies import Observations
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested, Weakness
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence, ServiceResult
-from evenkeel.chaos.checks.verdict import with_checks
 from evenkeel.chaos.clients.functions.journeys import JourneyError
 from evenkeel.chaos.clients.prober.prober import ProberError
 from evenkeel.chaos.clients.prober.sample import SamplesError
@@ -31,12 +29,13 @@ from evenkeel.chaos.context import application as workloads
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.conclusion import grafana
+from evenkeel.chaos.experiment.conclusion import grafana, history_file
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.prove import estimation, health, peak_load, recording, reproducers
 from evenkeel.chaos.prove.dependency_observation import observe_cluster, unknown_calls
 from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
+from evenkeel.chaos.prove.fault_history import FaultHistory, SavedTrial
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.late_damage import LAST_WATCH_S, LateDamage
 from evenkeel.chaos.prove.model import Application, Plan, PlannedFault
@@ -73,6 +72,7 @@ OVERLOADED = "the cluster stays overloaded; give it more CPU, or test fewer serv
 ENDING_ERRORS = (
     *(ClusterError, UsageError, RefusedError, GuardError, JournalError, StateError, LeaseBusyError),
     *(ArtifactError, ProberError, SamplesError, user_probes.ProbeError, JourneyError, LocustfileError),
+    history_file.HistoryError,
 )
 """What ends a run early. Its results until then are kept."""
 
@@ -92,12 +92,13 @@ class PlanRun:
         deadline = time.monotonic() + seconds
         self.scope = scope
         self.settings = settings
-        self.findings = Findings(self._complete, self._accepted_by)
+        self.findings = Findings(self._complete)
         self.observations: Observations | None = None
         self.plan = Plan([], [])
         self._start_s: dict[str, float] = {}  # a pod that a fault has made unready seems to have started only then
         self._stop_s: dict[str, float] = {}  # no manifest shows that a program ignores SIGTERM
         self._peaks: RecordedUsage | None = None
+        self._latest: FaultHistory | None = None
         self._degraded: dict[str, str] = {}
         self._disturbed_until: dict[str, float] = {}
         self.estimates = self._estimate()
@@ -231,6 +232,10 @@ class PlanRun:
         self._traffic.ignored.update(self._degraded)
         late = list(self._late_damage.sightings(self.application))
         self.findings.suspect(self.application, late)
+        if late and self._latest and (file := self.findings.experiments[-1].history):
+            without_calls = [dataclasses.replace(sighting, requests=None) for sighting in late]
+            self._latest = replace(self._latest, late=[*self._latest.late, *without_calls])
+            history_file.save(self._latest, Path(self.settings.run_directory, file))
         return bool(late)
 
     def _changed_by_others(self) -> set[str]:
@@ -327,7 +332,7 @@ class PlanRun:
         hold_s = min(max((each.hold_s for each in suspected), default=0.0), self._replanner.remaining_s)
         fault = dataclasses.replace(fault, recovery_s=max(fault.recovery_s, hold_s))
         started = time.monotonic()
-        result, trial = self._executor.run(
+        blocks, trial = self._executor.run(
             application,
             fault,
             offered.settings,
@@ -335,11 +340,19 @@ class PlanRun:
             long_baseline=any(each.is_faint for each in suspected),
             watch_s=max((each.watch_s for each in suspected), default=0.0),
         )
-        result = with_checks(result, list(peak_load.checks(offered, result)))
-        if result.injected:
+        history = self._latest = FaultHistory(
+            application=application,
+            fault=fault,
+            blocks=[block.history for block in blocks],
+            trial=None if trial is None else SavedTrial.of(trial),
+            notes=list(peak_load.checks(offered, blocks[0].history.experiment)),
+        )
+        shown, trial = history.judged(history.policy)
+        shown = history_file.keep(history, shown, self.settings.run_directory, blocks[0].run.id)
+        if shown.record.injected:
             self._disturbed_until |= dict.fromkeys(self._blast_radius(fault), time.monotonic())
         known = len(self.findings.weaknesses)
-        self.findings.add(application, fault, result, trial)
+        self.findings.add(application, fault, shown, trial)
         results = self.findings.experiments
         if trial is not None:
             self._start_s |= trial.start_times()
@@ -353,15 +366,8 @@ class PlanRun:
             logger.info("fault %d: processes waited for a CPU %.0f%% of the time", len(results), 100 * trial.cpu_wait)
         outcome = shorten(self._outcome(fault, results, known), REASON_WIDTH, placeholder=" …")
         progress.report(f"fault {len(results)}: {outcome}")
-        self._annotate(results[-1])
+        grafana.annotate_and_report(self.settings, results[-1])
         return results[-1]
-
-    def _annotate(self, result: Result) -> None:
-        """Mark a fault in Grafana with its verdict, unless its block has done so."""
-        if all(check.name != grafana.CHECK_NAME for check in result.checks):
-            note = grafana.annotate_run(self.settings, self.settings.load_profile(), result)
-            if note is not None and note.verdict is not PASS:
-                progress.report(f"{note.name}: {note.message}")
 
     def _outcome(self, fault: PlannedFault, results: Sequence[Result], known: int) -> str:
         """Describe the latest fault, before which `known` weaknesses were confirmed."""
@@ -396,10 +402,6 @@ class PlanRun:
             test_file=reproducers.file_name(application, weakness),
             test=reproducers.source(application, sighting, self.settings),
         )
-
-    def _accepted_by(self, application: Application, weakness: Weakness) -> str:
-        labels, profile = application.services[weakness.service].labels, self.settings.load_profile()
-        return weakness.accepted_by or accepted_by(profile, weakness, labels, today(), self.settings.environment)
 
     def _reason_to_stop(self, result: Result) -> str:
         if result.stop_reason and self.scope.namespaces:

@@ -17,6 +17,7 @@ from evenkeel.kube.snapshot.views.eviction import NODE_FAILURE_TAINTS, eviction_
 from evenkeel.kube.snapshot.views.references import references
 from evenkeel.model.dependencies.workload_digest import workload_digest
 from evenkeel.model.impact.matrix import row_name
+from evenkeel.model.impact.outage_limit import ServiceNames
 from evenkeel.model.simulation.builders.model import build_model
 from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
 from evenkeel.model.simulation.model import Backend
@@ -71,6 +72,7 @@ def _service(row: Row, backend: Backend) -> Service:
         ports=max((len({port.target for port in each.spec.ports or ()}) for each in backend.services), default=0),
         nodes=frozenset(pod.node.name for pod in ready if pod.node is not None),
         replicas=len(ready),
+        system=ServiceNames.of(backend).system,
         revision=_revision(backend),
         digest=next((workload_digest(workload.spec) for workload in backend.workloads), ""),
         labels=next((workload.labels for workload in backend.workloads), {}),

@@ -109,6 +109,7 @@ class PrometheusHarness:
                 about=lambda _: SimpleNamespace(workload=lambda: SimpleNamespace(spec=SimpleNamespace(replicas=4))),
                 only_pods=False,
             ),
+            is_nested=False,
             profile=profiles.load("lab"),
             clock=SimpleNamespace(to_unix_time=lambda monotonic: monotonic + DAY),
             times=FaultTimes(injected=INJECTED, healthy=HEALTHY),

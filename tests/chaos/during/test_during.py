@@ -12,7 +12,7 @@ from typer.testing import CliRunner
 from evenkeel.base.result import model
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment import observed_block
+from evenkeel.chaos.experiment import observation
 from evenkeel.chaos.history import follower
 from evenkeel.cli import prove
 from tests.chaos.prober.servers import http_server, response
@@ -63,7 +63,7 @@ def test_an_outage_over_its_limit_fails_and_is_attributed(during: During, shop: 
 
 
 def test_the_command_is_not_run_while_requests_fail(during: During, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(observed_block, "BASELINE_TIMEOUT_S", 0.0)
+    monkeypatch.setattr(observation, "BASELINE_TIMEOUT_S", 0.0)
     Path("down").touch()
     status, _ = during("touch ran")
     assert (status, Path("ran").exists(), list(Path("run").glob("*.samples.jsonl"))) == (4, False, [])

@@ -22,7 +22,8 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation, Subject, period_of, results
 from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, timestamp
+from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.model.impact.columns import SCENARIOS
@@ -114,8 +115,8 @@ class Story:
             series={TARGET.name: measured},
             disruptions=disruptions,
             rows={WEB.name: WEB, DB.name: DB},
-            profile=profile.load(),
-            timestamp=timestamp,
+            policy=profile.load(),
+            clock=Clock(0),
         )
         return results(observation)
 

@@ -10,9 +10,11 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.block import Block
+from evenkeel.chaos.experiment.runner import without_fault
 from evenkeel.chaos.experiment.steps import stop_conditions
 from evenkeel.chaos.load.context import LoadContext
-from evenkeel.chaos.load.load_block import LoadTestError
+from evenkeel.chaos.load.load_block import LoadTestError, around_scenario
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.monitor import Condition
@@ -85,8 +87,9 @@ def test_a_signal_ends_the_fault_and_the_load_test(context: LoadContext, simulat
 
 def test_the_load_test_goes_on_without_waiting_for_health(context: LoadContext, simulated: SimulatedCluster) -> None:
     simulated.replaces_pods = False
-    kill_a_pod(context)
-    kill_a_pod(context)
+    with around_scenario(Block(without_fault("load", context.settings))):
+        kill_a_pod(context)
+        kill_a_pod(context)
     assert [change.split()[0] for change in simulated.changed] == ["DELETE", "DELETE"]
 
 

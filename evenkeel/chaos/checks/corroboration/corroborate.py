@@ -44,7 +44,10 @@ def corroborate(
     period, statements = metrics.period, observations(metrics, rules)
     kinds = {errors.name(rule): rule.target for rule in rules}
     healthy_s = None if period.healthy is None else period.since(period.healthy)
-    checks = [recovery(statements, only_pods=metrics.only_pods), agreement(statements, kinds, measured, healthy_s)]
+    # Others share the API server, and a fault on an application's pods is not to blame for its errors.
+    of_api = {errors.name(rule) for rule in rules if rule.all.startswith("apiserver_")}
+    concerned = [seen for seen in statements if not (metrics.only_pods and seen.name in of_api)]
+    checks = [recovery(concerned, only_pods=metrics.only_pods), agreement(statements, kinds, measured, healthy_s)]
     return Corroboration(source=metrics.source, observations=statements), checks
 
 

@@ -1,4 +1,4 @@
-"""Reads the probers, the observer and Prometheus at the end of a run, and freezes what they have measured."""
+"""Reads the probers and the observer at the end of a run, and freezes what they have measured."""
 
 from __future__ import annotations
 
@@ -6,15 +6,22 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.chaos.checks import recoveries
-from evenkeel.chaos.checks.history import ClusterEvents, EdgeEvents, History, ProbePod, Probes, judging_keys
+from evenkeel.chaos.checks.history import (
+    ClusterEvents,
+    EdgeEvents,
+    History,
+    ProbePod,
+    Probes,
+    client_keys,
+    judging_keys,
+)
 from evenkeel.chaos.checks.record import ExperimentRecord, Stop
-from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.outages import RESOLUTION_S
 from evenkeel.chaos.clients.prober.sample import Recording, SamplesError
 from evenkeel.chaos.experiment.conclusion import observations
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
-from evenkeel.chaos.experiment.measuring import metrics, services
+from evenkeel.chaos.experiment.measuring import services
 from evenkeel.chaos.experiment.measuring.clients import affected_nodes
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.preparation import needs_cluster
@@ -24,30 +31,16 @@ from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import NOT_APPLICABLE, UNKNOWN, Check, Proof, Result
 
 
-def of_block(run: ExperimentRun, *, needs_probes: bool = False) -> Conclusion:
-    """Return what a finished block has shown without its clients. If it `needs_probes`, it can't pass."""
-    result = _describe(run)
-    if run.times.injected < NEVER:
-        result.phases = recoveries.phases(
-            recovery_steps(run.fault.observers, run.observed), run.times.injected, run.clock
-        )
-    record = _record(run)
-    return Conclusion(result, replace(record, needs_limit=needs_probes, healthy=record.healthy or run.is_nested))
-
-
-def collect(run: ExperimentRun, measurement: Measurement) -> History:
-    """Return the history of an injected fault. Call this once: what it finds missing is added to `run.problems`."""
-    if lapse := access.describe_lapse(run.context.rest, run.times.injected):
-        run.problems.insert(0, lapse)
-        run.cut_short = True  # a step that was not seen may have happened meanwhile
-    probes = _probes(run, measurement)
+def of_block(run: ExperimentRun, measurement: Measurement) -> History:
+    """Return the history of a block so far, without the calls of any client."""
     return History(
         experiment=_describe(run),
-        record=replace(_record(run), checks=tuple(_live_checks(run, measurement))),
+        record=_record(run),
+        client_keys=client_keys(run.profile),
         policy=judging_keys(run.profile),
         limits=measurement.limits(run),
         applications=run.context.applications,
-        hits_application=services.hits_application(run, run.victim),
+        hits_application=bool(run.context.applications) and services.hits_application(run, run.victim),
         clock=run.clock,
         times=replace(run.times),
         healthy_within_s=run.experiment.healthy_within_s,
@@ -60,11 +53,25 @@ def collect(run: ExperimentRun, measurement: Measurement) -> History:
             observations=measurement.edge_observations,
             connections_reset=measurement.connections_reset,
         ),
+        objectives=measurement.objective_readings,
+        metrics=None,
+    )
+
+
+def collect(run: ExperimentRun, measurement: Measurement) -> History:
+    """Return the history of an injected fault with its probes. Call this once: it adds to `run.problems`."""
+    if lapse := access.describe_lapse(run.context.rest, run.times.injected):
+        run.problems.insert(0, lapse)
+        run.cut_short = True  # a step that was not seen may have happened meanwhile
+    probes = _probes(run, measurement)
+    history = of_block(run, measurement)
+    checks = tuple(_live_checks(run, measurement))
+    return replace(
+        history,
+        record=replace(history.record, checks=checks, needs_limit=True, awaited_health=True),
         probes=probes,
         locust=None if measurement.traffic is None else measurement.traffic.finish(),
         services=services.results(run, measurement),
-        objectives=measurement.objective_readings,
-        metrics=metrics.read(run, probed_until=measurement.probed_until),
     )
 
 
@@ -110,6 +117,8 @@ def _record(run: ExperimentRun) -> ExperimentRecord:
         injected=injected,
         proven=run.times.proven < NEVER,
         healthy=run.times.healthy < NEVER,
+        awaited_health=run.awaits_health and not run.is_nested,
+        needs_limit=False,
         interrupted=run.interrupted,
         lost_access=injected and bool(access.describe_lapse(run.context.rest, run.times.injected)),
         interference=tuple(run.interference),
@@ -139,7 +148,7 @@ def _live_checks(run: ExperimentRun, measurement: Measurement) -> list[Check]:
 def _cluster_events(run: ExperimentRun, measurement: Measurement) -> ClusterEvents:
     observer = run.observer
     return ClusterEvents(
-        steps=recovery_steps(run.fault.observers, run.observed),
+        steps=recovery_steps(run.fault.observers, run.observed) if run.times.injected < NEVER else (),
         polls={kind: observer.poll_history(kind) for kind in observer.kinds},
         until=observer.until,
         elections=observer.elections if by_type(run.fault.checks, SingleLeader) else (),

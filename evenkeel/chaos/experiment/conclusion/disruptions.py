@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import dataclasses
 import heapq
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Row, Scenario
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.attribution import Causes, Disruption, Kind
+from evenkeel.chaos.checks.history import unapplied
+from evenkeel.chaos.checks.outage_limit import with_new_limits
 from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.checks.series import Series
@@ -20,9 +24,10 @@ from evenkeel.chaos.checks.verdict import decide
 from evenkeel.chaos.clients.outages import Interval, Window, overlap
 from evenkeel.chaos.clients.prober import config
 from evenkeel.chaos.history.cluster_history import SETTLE_S
+from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Proof, Result, Target
 from evenkeel.model.impact.columns import SCENARIOS
-from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, allowed_outage
+from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, ServiceNames, allowed_outage
 
 MAX_EXPERIMENTS = 200  # the worst are kept
 SAMPLES_FILE = "observation.samples.jsonl"
@@ -42,22 +47,32 @@ class Subject:
     needs: frozenset[str] = frozenset()
     inside: bool = False  # probe pods send it, and not this machine
     other_ports: tuple[int, ...] = ()  # those of its Service that a health check leaves out
+    names: ServiceNames | None = None
 
 
-@dataclass(frozen=True, kw_only=True)
-class Observation:
-    """All that was recorded. `series` has the samples of each of `subjects`, by the name of its target."""
+class Observation(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.observation/v1"):
+    """The history of `--during`. `series` has the outages of each of `subjects`, by the name of its target."""
 
     period: Interval
     subjects: Sequence[Subject]
     series: Mapping[str, Series]
     disruptions: Sequence[Disruption]
     rows: Mapping[str, Row]
-    profile: Profile
-    timestamp: Callable[[float], str]
+    policy: Profile
+    clock: Clock
+    client_keys: Mapping[str, int] = {}
     checks: Sequence[Check] = ()
     unprobed: Sequence[str] = ()
     continuous: bool = True  # false: the samples may lack a period without showing it
+
+    def with_policy(self, policy: Profile) -> Observation:
+        """Return a copy with the limits of another policy."""
+        subjects = [
+            dataclasses.replace(subject, row=with_new_limits(subject.row, subject.names, self.policy, policy))
+            for subject in self.subjects
+        ]
+        doubts = [Check(name="policy", verdict=UNKNOWN, message=text) for text in unapplied(self.client_keys, policy)]
+        return replace(self, subjects=subjects, policy=policy, checks=[*self.checks, *doubts])
 
 
 def period_of(disruption: Disruption) -> Interval:
@@ -114,7 +129,7 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
             tested.discard(subject.row.name)
             if not own:
                 continue
-        limit = observed_limit(observation.profile, subject.row, scenarios)
+        limit = observed_limit(observation.policy, subject.row, scenarios)
         targets.append(_target(observation, subject, own, period, start, limit))
     rows = [observation.rows[name] for name in sorted(tested) if name in observation.rows]
     pods = list(dict.fromkeys(loss.pod for each in group for loss in each.losses))
@@ -132,9 +147,9 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
         proof=Proof(
             what="pods that went out of service", before="", after=join_truncated(pods, 8) or "none", proven=True
         ),
-        started=observation.timestamp(period.start),
-        injected=observation.timestamp(start),
-        finished=observation.timestamp(min(period.end, whole.end)),
+        started=observation.clock.format_timestamp(period.start),
+        injected=observation.clock.format_timestamp(start),
+        finished=observation.clock.format_timestamp(min(period.end, whole.end)),
         targets=targets,
     )
     return _judged(result)
@@ -144,7 +159,7 @@ def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]
     period = observation.period
     targets = []
     for subject in observation.subjects:
-        limit = observed_limit(observation.profile, subject.row, ())
+        limit = observed_limit(observation.policy, subject.row, ())
         own = windows[subject.target.name]
         target = _target(observation, subject, own, period, period.start, limit, whole=True)
         samples = POD_SAMPLES_FILE if subject.inside else SAMPLES_FILE
@@ -154,9 +169,9 @@ def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]
         title="The observation, apart from its disruptions",
         observed=[],
         verdict=UNKNOWN,
-        started=observation.timestamp(period.start),
-        injected=observation.timestamp(period.start),
-        finished=observation.timestamp(period.end),
+        started=observation.clock.format_timestamp(period.start),
+        injected=observation.clock.format_timestamp(period.start),
+        finished=observation.clock.format_timestamp(period.end),
         targets=targets,
         unprobed=list(observation.unprobed),
         checks=list(observation.checks),
@@ -186,7 +201,7 @@ def _target(
         subject.target,
         series.outage(windows, period, requests),
         limit,
-        observation.timestamp,
+        observation.clock.format_timestamp,
         stops=limit.seconds is None,
         cut_short=bool(windows) and series.still_failing and windows[-1] is series.windows[-1],
     )

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from evenkeel.base import progress
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.chaos.context.settings import Settings
@@ -26,6 +27,13 @@ def annotate_run(settings: Settings, profile: Profile, result: Result) -> Check 
     """Call `annotate` with the run's Grafana, if it has one."""
     config = profile.grafana.with_url(settings.grafana_url)
     return annotate(config, result, settings.open_cluster()) if config.url else None
+
+
+def annotate_and_report(settings: Settings, result: Result) -> None:
+    """Call `annotate_run` for a result that is final, and show a failure as progress."""
+    note = annotate_run(settings, settings.load_profile(), result)
+    if note is not None and note.verdict is not PASS:
+        progress.report(f"{note.name}: {note.message}")
 
 
 def annotate(config: MonitoringServer, result: Result, cluster: ClusterAccess | None = None) -> Check | None:

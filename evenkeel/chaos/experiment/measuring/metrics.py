@@ -22,6 +22,7 @@ from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.history.metrics import ErrorCounts, Metrics, NoMetrics, QueryPeriod, ReadyPods
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import FAIL
+from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
 from evenkeel.kube.prometheus import ready_pods
 from evenkeel.kube.prometheus.client import ClockOffset, Prometheus, PrometheusError
 from evenkeel.kube.prometheus.series import Series, most_frequently_scraped, scrape_interval
@@ -41,11 +42,12 @@ class UnusableMetricsError(PrometheusError):
 
 
 def read(
-    run: ExperimentRun, *, probed_until: float = NEVER, max_wait_s: float = MAX_SCRAPE_WAIT_S
+    run: ExperimentRun, *, probed_until: float = NEVER, next_fault: float = NEVER, max_wait_s: float = MAX_SCRAPE_WAIT_S
 ) -> Metrics | NoMetrics | None:
     """Return the series from before a fault until after its recovery, or None if no Prometheus is known.
 
-    `probed_until` is the monotonic time at which the requests ended. Further scrapes are awaited for `max_wait_s`.
+    `probed_until` is the monotonic time at which the requests ended, and the series end at `next_fault`. Further
+    scrapes are awaited for `max_wait_s`. A signal ends that wait, and sets `run.interrupted`.
     """
     address = ""
     try:
@@ -54,7 +56,11 @@ def read(
             return None
         address = prometheus.address
         progress.report("verifying the recovery in Prometheus")
-        return _await_recovery(prometheus, run, probed_until, max_wait_s)
+        with graceful_shutdown():
+            return _await_recovery(prometheus, run, probed_until, next_fault, max_wait_s)
+    except Interrupted as signal:
+        run.interrupted = True
+        return NoMetrics(source=address, reason=f"interrupted by {signal}", responded=False, named_by_user=True)
     except PrometheusError as error:
         logger.warning("not corroborated: %s", error)
         return NoMetrics(
@@ -65,10 +71,13 @@ def read(
         )
 
 
-def _await_recovery(prometheus: Prometheus, run: ExperimentRun, probed_until: float, max_wait_s: float) -> Metrics:
+def _await_recovery(
+    prometheus: Prometheus, run: ExperimentRun, probed_until: float, next_fault: float, max_wait_s: float
+) -> Metrics:
     """Query Prometheus two scrapes after the recovery, and retry while samples are missing or show no recovery."""
     rules, context = run.profile.corroboration.errors, run.context
     started = time.monotonic()
+    max_wait_s = max_wait_s if next_fault == NEVER else 0
     first = prometheus.clock()
     try:
         names, replicas = _known_targets(context), _replicas(context)
@@ -76,7 +85,7 @@ def _await_recovery(prometheus: Prometheus, run: ExperimentRun, probed_until: fl
         raise UnusableMetricsError(
             f"can't check whether Prometheus at {prometheus.address} monitors this cluster: {error}"
         ) from error
-    period = _period(prometheus, run, first, probed_until, MAX_LOOKBACK_S)
+    period = _period(prometheus, run, first, probed_until, next_fault, MAX_LOOKBACK_S)
     interval_s = scrape_interval(period.up_series) or 0.0
     patience_s = 2 * interval_s + SCRAPE_MARGIN_S
     scraped_again = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
@@ -84,7 +93,7 @@ def _await_recovery(prometheus: Prometheus, run: ExperimentRun, probed_until: fl
     while True:
         clock = prometheus.clock()
         clock_step_s = time.time() - run.clock.to_unix_time(time.monotonic())
-        period = _period(prometheus, run, clock, probed_until, lookback_s=patience_s)
+        period = _period(prometheus, run, clock, probed_until, next_fault, lookback_s=patience_s)
         problem = reliability.clock_problem(first, clock, clock_step_s)
         problem = problem or reliability.target_problem(period.up_series, names)
         timed_out = time.monotonic() - started > min(patience_s, max_wait_s)
@@ -102,6 +111,8 @@ def _await_recovery(prometheus: Prometheus, run: ExperimentRun, probed_until: fl
             etcd_leaders=_samples(prometheus, period, recovered.ETCD_IS_LEADER_METRIC),
         )
         lags = period.healthy is not None and any(seen.verdict == FAIL for seen in observations(metrics, rules))
+        if lags and timed_out and (run.is_nested or next_fault < run.times.healthy + patience_s):
+            raise UnusableMetricsError("another fault was in place before Prometheus could show the recovery")
         if timed_out or not (sample_problem or lags):
             return metrics
         time.sleep(max(1.0, min(interval_s, 5.0)))
@@ -120,12 +131,17 @@ def _replicas(context: ExperimentContext) -> Mapping[Application, int]:
 
 
 def _period(
-    prometheus: Prometheus, run: ExperimentRun, clock: ClockOffset, probed_until: float, lookback_s: float
+    prometheus: Prometheus,
+    run: ExperimentRun,
+    clock: ClockOffset,
+    probed_until: float,
+    next_fault: float,
+    lookback_s: float,
 ) -> QueryPeriod:
     def prometheus_time(monotonic: float) -> float:
         return run.clock.to_unix_time(monotonic) + clock.ahead_s
 
-    now = time.time() + clock.ahead_s
+    now = min(time.time() + clock.ahead_s, prometheus_time(next_fault))
     period = QueryPeriod(
         injected=prometheus_time(run.times.injected),
         healthy=None if run.times.healthy == NEVER else prometheus_time(run.times.healthy),

@@ -75,7 +75,12 @@ class ProbeStatus(Clients):
         now = run.clock.now()
         inside = [client.recording() for client in measurement.clients if client.node not in hit_nodes]
         return ongoing_outages.exceeded(
-            [prober.recording(), *inside], limit_s, since=measurement.steady_since, now=now, ignored=OBSERVED_ONLY_KINDS
+            [prober.recording(), *inside],
+            limit_s,
+            since=measurement.steady_since,
+            now=now,
+            ignored=OBSERVED_ONLY_KINDS,
+            needs_app=not measurement.has_other_clients,
         )
 
     def _recordings(self) -> list[Recording]:

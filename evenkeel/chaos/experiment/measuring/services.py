@@ -47,7 +47,7 @@ def _refuse(run: ExperimentRun, measurement: Measurement, sent: Sequence[Sent]) 
     has_other_client = (
         run.settings.data_url or run.profile.objectives or locustfile.configured(run.settings, run.profile)
     )
-    if has_other_client or not context.applications:
+    if has_other_client or measurement.has_other_clients or not context.applications:
         return
     try:
         if _is_measured_through_caller(run, measurement):

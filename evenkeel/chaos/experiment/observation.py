@@ -1,16 +1,11 @@
-"""A block that measures what somebody else does to the cluster, for minutes or for days.
-
-    probes → baseline → [the caller's code] → one result for each disruption that was seen
-
-It has none of the steps with which `Block` guards a fault, because it needs only read access and no healthy cluster.
-"""
+"""The clients of a block that measures what somebody else does to the cluster, for minutes or for days."""
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from dataclasses import dataclass
-from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -18,6 +13,7 @@ from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.attribution import Disruption, find_disruptions
+from evenkeel.chaos.checks.history import client_keys, judging_keys
 from evenkeel.chaos.checks.series import Series
 from evenkeel.chaos.clients.outages import (
     RESOLUTION_S,
@@ -31,19 +27,19 @@ from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import MAX_LAG_S
 from evenkeel.chaos.clients.probes.supervision import Supervisor
 from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.experiment.block_clients import BlockClients
 from evenkeel.chaos.experiment.conclusion.disruptions import (
     POD_SAMPLES_FILE,
     SAMPLES_FILE,
     Observation,
     Subject,
     period_of,
-    results,
 )
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.baseline import Baseline
 from evenkeel.chaos.history.cluster_history import ClusterHistory, NodeState
-from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.history.follower import Follower, ReadGap
-from evenkeel.chaos.result import UNKNOWN, Check, Result
+from evenkeel.chaos.result import UNKNOWN, Check
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.pod import LabelSelector
 from evenkeel.kube.rest import Rest
@@ -70,22 +66,22 @@ class ObservationPlan:
     applications: Sequence[Application] = ()  # the observed workloads, whose mesh the probe pods join
 
 
-class ObservedBlock:
+class ObservingClients(BlockClients):
     """One observation. Unless a subject needs probe pods, it sends the API server only GET requests."""
 
-    def __init__(self, plan: ObservationPlan) -> None:
+    def __init__(self, run: ExperimentRun, plan: ObservationPlan) -> None:
+        super().__init__(run)
         self.plan = plan
         self.disruptions: Sequence[Disruption] = ()
         self._follower = Follower(Rest.for_cluster(plan.cluster), ClusterHistory(plan.selectors), nodes=plan.sees_nodes)
         self._prober: Prober | None = None
         self._pods: Supervisor | None = None
         self._clients = ExitStack()
-        self._clock = Clock()
+        self._clock = run.clock
         self._since = self._suspended_s = 0.0
 
-    @contextmanager
-    def opened(self, directory: Path) -> Iterator[None]:
-        """Begin when every probe succeeds, and remove the probe pods at the end. The samples go to `directory`.
+    def start(self) -> None:
+        """Return when every probe succeeds.
 
         Raises:
             NotMeasuredError: A probe fails already.
@@ -93,26 +89,25 @@ class ObservedBlock:
             ClusterError: The nodes or pods can't be read.
             ProberError: The prober did not start.
         """
-        cluster, subjects = self.plan.cluster, self.plan.subjects
-        with self._clients:
-            self._clients.callback(self._follower.stop)
-            self._follower.start()
-            if inside := [subject.target for subject in subjects if subject.inside]:
-                self._pods = Supervisor(
-                    cluster, inside, directory / POD_SAMPLES_FILE, self._nodes, self.plan.applications
-                )
-                self._clients.callback(self._pods.remove)
-                self._pods.start()
-            if outside := [subject.target for subject in subjects if not subject.inside]:
-                config = Config(targets=outside, samples=str(directory / SAMPLES_FILE), max_duration_s=MAX_DURATION_S)
-                self._prober = self._clients.enter_context(Prober(config))
-            length_s = SUCCESS_THRESHOLD * max(subject.target.interval_s for subject in subjects)
-            slowest_s = length_s + max(subject.target.timeout_s for subject in subjects)
-            pods = list if self._pods is None else self._pods.clients
-            baseline = Baseline(self._clock, self._prober, pods, max_age_s=MAX_LAG_S + slowest_s)
-            baseline.wait(length_s, BASELINE_TIMEOUT_S + slowest_s)
-            self._since, self._suspended_s = self._clock.now(), sample.suspended_s()
-            yield
+        cluster, subjects, directory = self.plan.cluster, self.plan.subjects, self.run.settings.samples_directory()
+        self._clients.callback(self._follower.stop)
+        self._follower.start()
+        if inside := [subject.target for subject in subjects if subject.inside]:
+            self._pods = Supervisor(cluster, inside, directory / POD_SAMPLES_FILE, self._nodes, self.plan.applications)
+            self._clients.callback(self._pods.remove)
+            self._pods.start()
+        if outside := [subject.target for subject in subjects if not subject.inside]:
+            config = Config(targets=outside, samples=str(directory / SAMPLES_FILE), max_duration_s=MAX_DURATION_S)
+            self._prober = self._clients.enter_context(Prober(config))
+        length_s = SUCCESS_THRESHOLD * max(subject.target.interval_s for subject in subjects)
+        slowest_s = length_s + max(subject.target.timeout_s for subject in subjects)
+        pods = list if self._pods is None else self._pods.clients
+        baseline = Baseline(self._clock, self._prober, pods, max_age_s=MAX_LAG_S + slowest_s)
+        baseline.wait(length_s, BASELINE_TIMEOUT_S + slowest_s)
+        self._since, self._suspended_s = self._clock.now(), sample.suspended_s()
+
+    def stop(self) -> None:
+        self._clients.close()
 
     def _nodes(self) -> dict[str, NodeState]:
         with self._follower.lock:
@@ -129,8 +124,8 @@ class ObservedBlock:
         """Return whether no followed pod is starting or terminating, and none has changed lately or `since` then."""
         return self._follower.is_settled(since)
 
-    def conclude(self, checks: Sequence[Check] = ()) -> list[Result]:
-        """Stop, and return the experiments. The last one gets `checks`, and says what was not observed."""
+    def finish(self, checks: Sequence[Check] = ()) -> Observation:
+        """Stop, and return the history with `checks`, and with those that say what was not observed."""
         period = Interval(self._since, self._clock.now())
         was_current = self._follower.is_current
         gaps = self._follower.stop()
@@ -139,7 +134,8 @@ class ObservedBlock:
         self._clients.close()
         history = self._follower.history
         self.disruptions = find_disruptions(history.episodes, history.losses, self.plan.detection_s)
-        series = [Series(each.target, period.start, self._periods_of(each.row.name)) for each in self.plan.subjects]
+        subjects = [dataclasses.replace(subject, target=subject.target.public) for subject in self.plan.subjects]
+        series = [Series(subject.target, period.start, self._periods_of(subject.row.name)) for subject in subjects]
         from_pods = [one for one, subject in zip(series, self.plan.subjects, strict=True) if subject.inside]
         breaks = [
             *_read(self._prober, [one for one in series if one not in from_pods], "the prober"),
@@ -151,19 +147,19 @@ class ObservedBlock:
             one.finish(period.end)
         for one in from_pods:
             one.holes = [replace(hole, reason="no probe pod observed it") for hole in one.holes]
-        observation = Observation(
+        return Observation(
             period=period,
-            subjects=self.plan.subjects,
+            subjects=subjects,
             series={one.target.name: one for one in series},
             disruptions=self.disruptions,
             rows={row.name: row for row in self.plan.matrix.rows},
-            profile=self.plan.profile,
-            timestamp=self._clock.format_timestamp,
+            policy=judging_keys(self.plan.profile),
+            client_keys=client_keys(self.plan.profile),
+            clock=self._clock,
             checks=[*checks, *self._gap_checks([*breaks, *self._uncovered(from_pods)], gaps, was_current=was_current)],
             unprobed=self.plan.unprobed,
             continuous=not breaks,
         )
-        return results(observation)
 
     def _uncovered(self, from_pods: Sequence[Series]) -> Iterator[str]:
         """Yield a sentence if probe pods left gaps. They are lost during disruptions, so even a short one counts."""

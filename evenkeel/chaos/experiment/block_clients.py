@@ -1,0 +1,163 @@
+"""The clients that start and end with a block. The block calls each of their steps at its time."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from msgspec.structs import replace
+
+from evenkeel.base import progress
+from evenkeel.chaos.checks.history import History
+from evenkeel.chaos.experiment.conclusion import collection
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import (
+    baseline,
+    detection,
+    edge_faults,
+    final_checks,
+    own_traffic,
+    preflight,
+    probing,
+    services,
+)
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
+from evenkeel.chaos.experiment.steps import recovery, stop_conditions
+from evenkeel.chaos.faults.fault_checks import Stage
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.safety.monitor import Condition
+
+LONG_INJECTION_S = 10.0  # a shorter burst of work is no overload
+
+
+class BlockClients:
+    """The steps for a block without clients of its own, in their order."""
+
+    has_limits = False  # whether the policy judges their calls
+
+    def __init__(self, run: ExperimentRun) -> None:
+        self.run = run
+        self.measurement = Measurement()
+        self.status = recovery.Clients(run)
+
+    def check(self) -> None:
+        """Raise `NotStartedError` if they could not measure the fault. This changes nothing."""
+
+    def start(self) -> None:
+        """Start them, and return when they have a baseline."""
+
+    def before_injection(self) -> None:
+        """Read what depends on the chosen victim."""
+
+    def conditions(self) -> list[Condition]:
+        """Return their stop conditions."""
+        return []
+
+    @contextmanager
+    def verifying(self) -> Iterator[None]:
+        """Enclose the wait for the fault's proof."""
+        yield
+
+    def after_observation(self) -> None:
+        """Finish what needs the fault in place."""
+
+    def after_recovery(self) -> None:
+        """Finish what needs a healthy cluster."""
+
+    def read_evidence(self) -> None:
+        """Read what the clean-up removes."""
+
+    def stop(self) -> None:
+        """Stop them, also if they have not started."""
+
+    def history(self) -> History:
+        """Return the history of the closed block with their calls."""
+        return collection.of_block(self.run, self.measurement)
+
+
+class Probes(BlockClients):
+    """Probes of the API and the applications, and the traffic and writes that the settings ask for."""
+
+    has_limits = True
+
+    def __init__(self, run: ExperimentRun) -> None:
+        super().__init__(run)
+        self.status: ProbeStatus = ProbeStatus(run, self.measurement)
+
+    def check(self) -> None:
+        preflight.check(self.run, self.measurement)
+        preflight.build_prober(self.run)
+
+    def start(self) -> None:
+        run, measurement = self.run, self.measurement
+        measurement.read_cpu_usage(run)  # other work shows best before the fault keeps the cluster busy
+        probing.start(run, measurement)
+        limits = measurement.limits(run)
+        own_traffic.start(run, measurement, lambda: limits.of_traffic(run.profile, run.context.applications[0]))
+
+    def before_injection(self) -> None:
+        run, measurement = self.run, self.measurement
+        detection.read_baselines(run, measurement)
+        measurement.read_cpu_usage(run)
+        baseline.reestablish_if_broken(run, measurement)
+        detection.audit(run, measurement, Stage.BEFORE_INJECTION)
+
+    def conditions(self) -> list[Condition]:
+        return stop_conditions.on_outage(self.run, self.status.outage_over)
+
+    @contextmanager
+    def verifying(self) -> Iterator[None]:
+        if self.run.clock.now() - self.run.times.injected >= LONG_INJECTION_S:  # a drain starts its pods in that time
+            self.measurement.read_cpu_usage(self.run)
+        detection.audit(self.run, self.measurement, Stage.BEFORE_EFFECT)
+        yield
+        detection.audit(self.run, self.measurement, Stage.IN_EFFECT)
+
+    def after_observation(self) -> None:
+        self.measurement.read_cpu_usage(self.run)
+        edge_faults.finish(self.run, self.measurement)
+
+    def after_recovery(self) -> None:
+        edge_faults.await_reconnections(self.run, self.measurement)
+        probing.cooldown(self.run)
+        own_traffic.finish(self.measurement, self.run.times.injected, self.run.clock.now())
+
+    def read_evidence(self) -> None:
+        final_checks.run_final_checks(self.run, self.measurement)
+
+    def stop(self) -> None:
+        self.measurement.stop()
+
+    def history(self) -> History:
+        progress.report("evaluating")
+        if self.run.times.injected == NEVER:
+            return replace(super().history(), services=services.results(self.run, self.measurement))
+        history = collection.collect(self.run, self.measurement)
+        self.run.samples_path.unlink(missing_ok=True)
+        return history
+
+
+class StopProbes(Probes):
+    """Probes that only serve the stop condition on outages. No limit applies to them."""
+
+    has_limits = False
+
+    def history(self) -> History:
+        self.run.samples_path.unlink(missing_ok=True)
+        return BlockClients.history(self)
+
+
+class ClusterProbes(Probes):
+    """Probes of the API alone, for a caller whose own clients measure the applications."""
+
+    def __init__(self, run: ExperimentRun) -> None:
+        super().__init__(run)
+        run.context.internal_routes, run.context.external_url = (), ""
+        self.measurement.has_other_clients = True
+
+    def check(self) -> None:
+        """No request of the user is sent."""
+
+    def history(self) -> History:
+        return replace(super().history(), applications=(), services=())

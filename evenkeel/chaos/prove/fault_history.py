@@ -1,0 +1,138 @@
+"""The history of one fault of a plan. The live run and a replay both give it to `Findings`, which reads no cluster."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Sequence
+from datetime import date
+from math import inf
+
+from msgspec import Struct, structs
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.profile.acceptance import Acceptance
+from evenkeel.base.result.model import RECOVERY_CHECK
+from evenkeel.chaos.checks.history import History, SavedCalls
+from evenkeel.chaos.checks.judge import judge
+from evenkeel.chaos.checks.outage_limit import with_new_limits
+from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.clients.probes.service_requests import until_timeout
+from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.history.calls import CallHistory
+from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.prove.model import Application, PlannedFault
+from evenkeel.chaos.prove.trial import STEADY_S, Sighting, Trial
+from evenkeel.chaos.result import Check, Result, Target
+
+
+class SavedTrial(Struct, frozen=True):
+    """A `Trial` in a form that can be read back."""
+
+    without_calls: Trial
+    calls: Sequence[SavedCalls]  # of each of its requests
+
+    @classmethod
+    def of(cls, trial: Trial) -> SavedTrial:
+        """Return the trial without the headers and bodies of its requests."""
+        requests = [
+            dataclasses.replace(sent, history=CallHistory.of(()), target=sent.target and sent.target.public)
+            for sent in trial.requests
+        ]
+        calls = [SavedCalls.of(sent.history) for sent in trial.requests]
+        return cls(dataclasses.replace(trial, requests=requests), calls)
+
+    def restored(self) -> Trial:
+        """Return the trial with its calls."""
+        pairs = zip(self.without_calls.requests, self.calls, strict=True)
+        requests = [dataclasses.replace(sent, history=calls.history) for sent, calls in pairs]
+        return dataclasses.replace(self.without_calls, requests=requests)
+
+
+class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.planned-fault/v1"):
+    """The blocks of a planned fault, and what the plan's clients have seen of it."""
+
+    application: Application  # right before it
+    fault: PlannedFault
+    blocks: Sequence[History]  # the outermost first
+    trial: SavedTrial | None  # None: it did not run to its end
+    notes: Sequence[Check] = ()
+    late: Sequence[Sighting] = ()  # the damage of earlier faults that showed after this one
+
+    @property
+    def experiment(self) -> Result:
+        """The names, the proof and the timestamps of the fault."""
+        return self.blocks[0].experiment
+
+    @property
+    def policy(self) -> Profile:
+        """The policy of the run, as far as checks read it."""
+        return self.blocks[0].policy
+
+    def with_policy(self, policy: Profile, today: date) -> FaultHistory:
+        """Return a copy whose application has the limits and waivers of another policy. Raises `ProfileError`."""
+        application = self.application
+        services = {
+            name: dataclasses.replace(service, row=with_new_limits(service.row, service.names, self.policy, policy))
+            for name, service in application.services.items()
+        }
+        acceptance = Acceptance.of(policy, today, application.acceptance.environment)
+        application = dataclasses.replace(application, services=services, acceptance=acceptance)
+        return structs.replace(self, application=application)
+
+    def judged(self, policy: Profile) -> tuple[Conclusion, Trial | None]:
+        """Return what the blocks have shown together, and the trial."""
+        outermost, *inner = self.blocks
+        trial = None if self.trial is None else self.trial.restored()
+        has_own_requests = outermost.probes.since < inf and outermost.applications
+        shown = [] if trial is None or has_own_requests else targets(self.application, trial, outermost.clock)
+        conclusion = judge(outermost, policy, shown)
+        checks = conclusion.record.checks
+        if trial is not None and has_lasting_damage(self.application, trial):
+            checks = tuple(
+                structs.replace(check, affects_verdict=False) if check.name == RECOVERY_CHECK else check
+                for check in checks
+            )
+        described = [block.experiment for block in self.blocks]
+        measured = structs.replace(
+            conclusion.measured,
+            target="; ".join(block.target for block in described),
+            blast_radius=list(dict.fromkeys(service for block in described for service in block.blast_radius)),
+        )
+        record = structs.replace(conclusion.record, checks=checks, inner=tuple(block.record for block in inner))
+        return Conclusion(measured, record, tuple(self.notes)), trial
+
+
+def has_lasting_damage(application: Application, trial: Trial) -> bool:
+    """Return whether a service that the fault has disturbed still fails.
+
+    That is a weakness, which is confirmed and can be waived. Prometheus then only illustrates it, and is not waited
+    for, so that a late recovery is not taken for the effect of the repair.
+    """
+    return not application.affected(trial.fault).isdisjoint(trial.failing)
+
+
+def targets(application: Application, trial: Trial, clock: Clock) -> list[Target]:
+    """Return the entries of run.json for the requests that the fault may have affected."""
+    rollback = trial.lifted if trial.fault.hits_nodes else None
+    period = outages.Period(
+        start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
+    )
+    results = []
+    for each in trial.requests:
+        is_shown = each.is_stateless or each.is_users or trial.failures(each)
+        if not is_shown or not (each.is_users or each.service in application.affected(trial.fault)):
+            continue
+        limit_s = application.limit_s(each.service, trial.fault.kind)
+        sent = each.history.between(trial.injected - 2 * STEADY_S, inf)
+        calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], each.target)
+        until = min(each.history.end, *each.history.in_flight, inf)
+        target = outages.measure(
+            each.name, calls, period, until, limit_s=inf if limit_s is None else limit_s, timeout_s=inf
+        )
+        target = structs.replace(target, budget_s=limit_s)
+        if each.target is not None:
+            fields = {field: getattr(each.target, field) for field in ("application", "probe")}
+            fields |= {"functional": each.is_real, "by_default": not each.target.functional}
+            target = structs.replace(target, kind="app", service=each.service, **fields)
+        results.append(target)
+    return results
