@@ -12,7 +12,7 @@ import typer
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.inputs import work_tree
 from evenkeel.base.wording import join_truncated
-from evenkeel.cli import data, evidence, history, metrics
+from evenkeel.cli import evidence, history, metrics
 from evenkeel.cli.options import Output, ShowAll, output_option, split_list
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr, wrap_to_terminal
 from evenkeel.report import runs
@@ -217,7 +217,6 @@ app.command()(history.history)
 app.command("evidence")(evidence.make)
 app.command()(evidence.verify)
 app.command()(metrics.metrics)
-app.command("writes")(data.evaluate)
 
 
 @app.command()

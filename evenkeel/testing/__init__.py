@@ -22,6 +22,7 @@ pytest_plugins = ["evenkeel.testing.plugin"]
 __all__ = [
     "Chaos",
     "Client",
+    "DataStore",
     "Expect",
     "FaultBlock",
     "Figures",
@@ -44,6 +45,7 @@ MODULES = {
     "Client": "evenkeel.testing.clients",
     "Figures": "evenkeel.testing.clients",
     "Writes": "evenkeel.testing.clients",
+    "DataStore": "evenkeel.chaos.clients.data.store",
     "Journey": "evenkeel.testing.clients",
     "eventually": "evenkeel.testing.waiting",
     "InstantSample": "evenkeel.kube.prometheus.client",
@@ -61,6 +63,7 @@ MODULES = {
 if TYPE_CHECKING:
     from evenkeel.audit.control import control
     from evenkeel.audit.expect import Expect, NotApplicable
+    from evenkeel.chaos.clients.data.store import DataStore
     from evenkeel.kube.prometheus.client import InstantSample
     from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
     from evenkeel.testing.api import Chaos

@@ -290,6 +290,7 @@ class Chaos:
 
         The first number is random and fits a signed 32-bit column, so rows that other tests have left don't matter.
         To test a crash, use `container-kill`: after `pod-kill`, a program still gets SIGTERM and can save its data.
+        `DataStore` has both functions for seven kinds of databases and queues.
 
         Args:
             write: Stores the number that it gets. If it succeeds, the write is acknowledged.

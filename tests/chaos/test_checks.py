@@ -10,10 +10,11 @@ from hypothesis import strategies as st
 
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader, starvation
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
-from evenkeel.chaos.clients.probes.api_writes import StoredWrite
+from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.history.leases import Election
 from evenkeel.chaos.history.observer import Change, StaticPod
 from evenkeel.chaos.history.poll_history import PollHistory
+from evenkeel.chaos.history.writes import ApiWrites
 from evenkeel.chaos.result import Check, Result
 from evenkeel.kube.clusters.pressure import CpuUsage
 
@@ -22,14 +23,11 @@ def write(seq: int, ok: bool = True, took: float = 0.01) -> Sample:
     return Sample.of("probe", seq, seq * 0.05, seq * 0.05, seq * 0.05 + took, Outcome.OK if ok else Outcome.TIMEOUT)
 
 
-def stored_writes(*keys: int) -> list[StoredWrite]:
-    return [StoredWrite(key, 100 + key) for key in keys]
-
-
-def check_writes(samples: Sequence[Sample], stored: Sequence[StoredWrite]) -> Check:
+def check_writes(samples: Sequence[Sample], stored: Sequence[int]) -> Check:
     """Evaluate the writes for a fault that began and ended right after the first write."""
     fault_time = min((s.end for s in samples), default=0.0)
-    return acknowledged_writes.evaluate(samples, stored, injected=fault_time, healed=fault_time)
+    times = FaultTimes(injected=fault_time, rollback_finished=fault_time)
+    return acknowledged_writes.of_api(samples, ApiWrites(stored), times, Clock())
 
 
 def cpu(at: float, waited_s: float) -> CpuUsage:
@@ -52,39 +50,39 @@ def test_cpu_pressure_is_reported_without_affecting_the_verdict() -> None:
 
 
 def test_check_passes_when_every_acknowledged_write_is_stored() -> None:
-    check = check_writes([write(i) for i in range(5)], stored_writes(*range(5)))
+    check = check_writes([write(i) for i in range(5)], range(5))
     assert check.verdict == "pass"
     assert "all 5" in check.message
 
 
 def test_an_acknowledged_write_that_is_gone_is_named() -> None:
-    check = check_writes([write(i) for i in range(5)], stored_writes(0, 1, 2, 4))
+    check = check_writes([write(i) for i in range(5)], [0, 1, 2, 4])
     assert check.verdict == "fail"
     assert "1 acknowledged but lost (keys 3)" in check.message
 
 
 def test_unacknowledged_write_may_be_stored_or_not() -> None:
     samples = [write(0), write(1, ok=False), write(2, ok=False), write(3)]
-    check = check_writes(samples, stored_writes(0, 2, 3))
+    check = check_writes(samples, [0, 2, 3])
     assert check.verdict == "pass"
     assert "1 more were made" in check.message
 
 
 def test_duplicated_write_fails() -> None:
-    check = check_writes([write(0), write(1)], [*stored_writes(0, 1), StoredWrite(1, 300)])
+    check = check_writes([write(0), write(1)], [0, 1, 1])
     assert check.verdict == "fail"
-    assert "1 made twice (keys 1)" in check.message
+    assert "1 there more than once (keys 1)" in check.message
 
 
 def test_write_with_a_lower_version_than_an_earlier_one_fails() -> None:
-    check = check_writes([write(0), write(1)], [StoredWrite(0, 200), StoredWrite(1, 150)])
+    check = check_writes([write(0), write(1)], [1, 0])
     assert check.verdict == "fail"
-    assert "1 with a lower version than an earlier write (keys 1)" in check.message
+    assert "1 out of order (keys 0)" in check.message
 
 
 def test_concurrent_writes_may_be_stored_in_either_order() -> None:
     samples = [write(0, took=0.2), write(1, took=0.2), write(9)]
-    assert check_writes(samples, [StoredWrite(0, 200), StoredWrite(1, 150), StoredWrite(9, 300)]).verdict == "pass"
+    assert check_writes(samples, [1, 0, 9]).verdict == "pass"
 
 
 def test_check_is_unknown_without_an_acknowledged_write() -> None:
@@ -97,7 +95,7 @@ def test_exactly_the_lost_writes_are_counted(raw: list[tuple[bool, float]], data
     acknowledged = [s.seq for s in samples if s.ok]
     lost = data.draw(st.sets(st.sampled_from(acknowledged))) if acknowledged else set()
     order = sorted(samples, key=lambda s: s.end)
-    stored = [StoredWrite(s.seq, 100 + n) for n, s in enumerate(order) if s.seq not in lost]
+    stored = [s.seq for s in order if s.seq not in lost]
     check = check_writes(samples, stored)
     assert (check.verdict == "fail") == bool(lost)
     if lost:

@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import acknowledged_writes
-from evenkeel.chaos.clients.prober.outage import Interval
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
-from evenkeel.chaos.clients.probes.api_writes import StoredWrite
 from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.writes import ApiWrites
 
 PROFILE = Profile(name="test", budgets={"F-15": {"return": 3, "refusal": 2}})
 
@@ -116,16 +114,14 @@ def test_fast_failure_check_tolerates_one_timeout_but_not_every_third() -> None:
     assert injection_record(*samples).check_fast_failure(["api-write"]).verdict == "fail"
 
 
-def stored_writes(*keys: int) -> list[StoredWrite]:
-    return [StoredWrite(key, 100 + key) for key in keys]
-
-
-RESTORED: dict[str, Any] = {"injected": 2.0, "healed": 3.0, "forgotten": Interval(2.0, 3.0)}
+RESTORE = FaultTimes(injected=2.0, injection_finished=3.0, rollback_finished=3.0)
 
 
 def test_writes_after_the_etcd_snapshot_may_be_lost_and_are_counted() -> None:
     samples = [probe(i) for i in range(40)]
-    check = acknowledged_writes.evaluate(samples, stored_writes(*range(22), *range(30, 40)), **RESTORED)
+    check = acknowledged_writes.of_api(
+        samples, ApiWrites([*range(22), *range(30, 40)], was_restored=True), RESTORE, Clock()
+    )
     assert check.verdict == "pass", check.message
     assert "of 10 acknowledged between the snapshot and the loss, 8 are gone" in check.message
 
@@ -133,7 +129,7 @@ def test_writes_after_the_etcd_snapshot_may_be_lost_and_are_counted() -> None:
 @pytest.mark.parametrize("lost", [5, 35])
 def test_losing_a_write_from_before_the_snapshot_or_after_the_restore_fails(lost: int) -> None:
     samples = [probe(i) for i in range(40)]
-    stored = stored_writes(*(k for k in range(40) if k != lost))
-    check = acknowledged_writes.evaluate(samples, stored, **RESTORED)
+    stored = ApiWrites([k for k in range(40) if k != lost], was_restored=True)
+    check = acknowledged_writes.of_api(samples, stored, RESTORE, Clock())
     assert check.verdict == "fail"
     assert f"acknowledged but lost (keys {lost})" in check.message

@@ -10,9 +10,9 @@ import pytest
 
 from evenkeel.audit.verdict import Outcome
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.checks import data_writes
+from evenkeel.chaos.checks import acknowledged_writes
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.measuring import final_checks
 from evenkeel.chaos.result import Result
 from evenkeel.kube import pod_stream
 from evenkeel.kube.clusters.systems import LABEL
@@ -47,7 +47,7 @@ def test_system_elects_a_new_leader_in_time_when_its_leader_is_killed(lab: Lab, 
     assert result.proof.before != result.proof.after
     probed = {name} if leader_based_systems()[name].probe else set()
     assert {*probed, "app", "api-write"} <= {target.name for target in result.targets if target.requests}
-    followed = [check for check in result.checks if check.name == final_checks.DATA_CHECK_NAME]
+    followed = [check for check in result.checks if check.name == acknowledged_writes.DATA_CHECK_NAME]
     assert bool(followed) == (leader_based_systems()[name].write_check_suffix is not None)
 
 
@@ -76,19 +76,19 @@ def test_deleted_database_is_restored_from_its_backup(lab: Lab) -> None:
         assert sql("\\c orders\nselect sum(number) from orders;").splitlines()[-1] == "500500"
 
 
-def test_no_acknowledged_object_is_lost_when_a_member_of_the_object_store_dies(lab: Lab, tmp_path: Path) -> None:
+def test_no_acknowledged_object_is_lost_when_a_member_of_the_object_store_dies(lab: Lab) -> None:
     store = find("seaweedfs")
     assert isinstance(store, System)
     with installed_system(lab, "etcd"), installed_system(lab, store.name) as access:
 
-        def meanwhile(history: Path) -> None:
+        def meanwhile(workload: DataWorkload) -> None:
             pod = access.pods(store.name)[1]
             path = f"/api/v1/namespaces/{pod.namespace}/pods/{pod.name}"
             access.rest.delete(path, body={"gracePeriodSeconds": 0})
-            wait_for_writes(history, 50)
+            wait_for_writes(workload, 50)
 
-        account, _ = check(store.client_url(access), tmp_path, meanwhile, rate=10)
-    assert data_writes.verdict(account) is Verdict.PASS, data_writes.explain(account)
+        account = check(store.client_url(access), meanwhile, rate=10)
+    assert account.verdict is Verdict.PASS, account.message
 
 
 @seen_failing("REC-27", "REC-47")

@@ -5,71 +5,139 @@ The check needs writes that were acknowledged before the fault, and others after
 
 from __future__ import annotations
 
-from bisect import bisect
-from collections.abc import Sequence
-from itertools import accumulate
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.clients.prober.outage import Interval
+from evenkeel.chaos.checks.linearizable import SearchLimitError, describe_violation, find_violation
+from evenkeel.chaos.clients import figures
 from evenkeel.chaos.clients.prober.sample import Sample
-from evenkeel.chaos.clients.probes.api_writes import StoredWrite
-from evenkeel.chaos.history.writes import DUPLICATED, LOST, anomalies, why_inconclusive
-from evenkeel.chaos.result import Check, checked
+from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.writes import (
+    LOST,
+    OUT_OF_ORDER,
+    REFUSED_BUT_STORED,
+    ApiWrites,
+    DataWrites,
+    RegisterOperation,
+    anomalies,
+    out_of_order,
+    why_inconclusive,
+)
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, checked
 
 CHECK_NAME = "acknowledged-writes"
+DATA_CHECK_NAME = "data"
+MAX_LISTED_WRITES = 5  # for each kind of violation
+MIN_REPORTED_OUTAGE_S = 1.0
 
 
-def evaluate(
-    samples: Sequence[Sample],
-    written: Sequence[StoredWrite],
-    *,
-    injected: float,
-    healed: float,
-    forgotten: Interval | None = None,
-) -> Check:
-    """Check the acknowledged `samples` against the `written` objects.
+def violations(
+    groups: Sequence[Mapping[int, Call]], stored: Sequence[int], refused: Sequence[int] = ()
+) -> dict[str, list[int]]:
+    """Return the numbers of the writes for each violation that occurs. The order must hold within each group."""
+    found = anomalies((number for group in groups for number, write in group.items() if write.ok), stored)
+    found[OUT_OF_ORDER] = sorted(number for group in groups for number in out_of_order(group, stored))
+    found[REFUSED_BUT_STORED] = sorted(set(refused).intersection(stored))
+    return {violation: numbers for violation, numbers in found.items() if numbers}
 
-    A write that was acknowledged before another began must have the lower version. `injected` is the start of the first
-    fault and `healed` the end of the last, on the samples' clock. Writes acknowledged within `forgotten` may be
-    missing, and are only counted: a restore returns etcd to its snapshot.
-    """
-    version = {write.key: write.version for write in written}
-    acknowledged = [s for s in samples if s.ok]
-    present = [s for s in acknowledged if s.seq in version]
-    during = {s.seq for s in acknowledged if forgotten is not None and forgotten.start <= s.end <= forgotten.end}
-    found = anomalies((s.seq for s in acknowledged), (write.key for write in written))
-    violations = {
-        LOST: [key for key in found[LOST] if key not in during],
-        "made twice": found[DUPLICATED],
-        "with a lower version than an earlier write": _out_of_order(present, version),
-    }
-    if any(violations.values()):
-        details = [
-            f"{len(keys)} {violation} (keys {join_truncated(list(map(str, keys)), 5)})"
-            for violation, keys in violations.items()
-            if keys
-        ]
-        return checked(CHECK_NAME, False, f"of {len(acknowledged)} acknowledged writes: {'; '.join(details)}")
-    if reason := why_inconclusive(samples, injected, healed):
+
+def of_api(samples: Sequence[Sample], read: ApiWrites, times: FaultTimes, clock: Clock) -> Check:
+    """Check the writes to the Kubernetes API. A restore may lose those that were acknowledged during its injection."""
+    if read.problem:
+        return checked(CHECK_NAME, None, f"the writes could not be read back: {read.problem}")
+    stored = set(read.stored)
+    acknowledged = [sample for sample in samples if sample.ok]
+    during = {sample.seq for sample in acknowledged if times.injected <= sample.end <= times.injection_finished}
+    forgotten = during - stored if read.was_restored else set()
+    writes = {sample.seq: sample for sample in acknowledged if sample.seq not in forgotten}
+    if found := violations([writes], read.stored):
+        details = "; ".join(_describe(found, writes, clock))
+        return checked(CHECK_NAME, False, f"of {len(acknowledged)} acknowledged writes: {details}")
+    if reason := why_inconclusive(samples, times.injected, times.rollback_finished):
         return checked(CHECK_NAME, None, reason)
-    if forgotten is None:
-        unacknowledged = len(version) - len(acknowledged)
-        message = (
-            f"all {len(acknowledged)} acknowledged writes to the Kubernetes API are there, none twice, in order; "
-            f"{unacknowledged} more were made, but their acknowledgement did not reach the client"
-        )
-    else:
+    if read.was_restored:
         message = (
             f"all {len(acknowledged) - len(during)} writes acknowledged before the snapshot or after the restore are "
             f"there, none twice, in order; of {len(during)} acknowledged between the snapshot and the loss, "
-            f"{len(found[LOST])} are gone"
+            f"{len(forgotten)} are gone"
+        )
+    else:
+        message = (
+            f"all {len(acknowledged)} acknowledged writes to the Kubernetes API are there, none twice, in order; "
+            f"{len(stored) - len(acknowledged)} more were made, but their acknowledgement did not reach the client"
         )
     return checked(CHECK_NAME, True, message)
 
 
-def _out_of_order(acknowledged: Sequence[Sample], version: dict[int, int]) -> list[int]:
-    """Return the keys whose version is lower than that of a write acknowledged before they were sent."""
-    by_end = sorted(acknowledged, key=lambda s: s.end)
-    highest = [0, *accumulate((version[s.seq] for s in by_end), max)]
-    ends = [s.end for s in by_end]
-    return [s.seq for s in acknowledged if version[s.seq] < highest[bisect(ends, s.start)]]
+def of_data(data: DataWrites, times: FaultTimes, clock: Clock) -> Check:
+    """Check the writes to the system of `--data`, and that its registers are linearizable."""
+    writers = data.by_writer()
+    writes = {number: write for writer in writers for number, write in writer.items()}
+    calls = CallHistory.of(writes.values())
+    found = {} if data.stored is None else violations(writers, data.stored, data.refused)
+    stale, doubts = _check_registers(data.operations, clock)
+    failures = [*_describe(found, writes, clock), *stale]
+    if LOST in found and len(found[LOST]) == sum(write.ok for write in calls.calls):
+        failures.append("the system lost everything, or another server responds at its address")
+    elif LOST in found or stale:
+        failures.append(f"to keep them, {data.advice}")
+
+    doubts += data.problems
+    if reason := why_inconclusive(calls.calls, times.injected, times.rollback_finished):
+        errors = [f"the last error: {write.error}" for write in calls.calls if write.error]
+        doubts += [reason, *errors[-1:]]
+    if data.stored is None:
+        doubts.append(f"the writes could not be read back: {data.read_problem}")
+    elif unrecorded := set(data.stored) - writes.keys():
+        doubts.append(f"{len(unrecorded)} writes are there that the history does not know")
+
+    passed = ["every acknowledged write is there, once and in order"]
+    if registers := {operation.register for operation in data.operations}:
+        passed.append(f"{len(registers)} registers never went back in time")
+    reasons = "; ".join([*failures, *doubts] or passed)
+    return Check(
+        name=DATA_CHECK_NAME,
+        subject=data.address,
+        verdict=FAIL if failures else UNKNOWN if doubts else PASS,
+        message=f"{data.address}: {_counts(calls, len(data.refused))}; {reasons}",
+    )
+
+
+def _counts(history: CallHistory, refused: int) -> str:
+    acknowledged = sum(write.ok for write in history.calls)
+    in_doubt = len(history.calls) - acknowledged - refused
+    counts = f"{acknowledged:,} writes acknowledged, {in_doubt:,} in doubt, {refused:,} refused"
+    with suppress(figures.NotMeasuredError):
+        if (outage_s := figures.max_outage_s(figures.span_of(history))) > MIN_REPORTED_OUTAGE_S:
+            counts += f"; longest outage of a client {outage_s:.1f} s"
+    return counts
+
+
+def _describe(found: Mapping[str, Sequence[int]], writes: Mapping[int, Call], clock: Clock) -> list[str]:
+    descriptions = []
+    for violation, numbers in found.items():
+        text = f"{len(numbers):,} {violation} (keys {join_truncated(list(map(str, numbers)), MAX_LISTED_WRITES)})"
+        if ends := [writes[number].end for number in numbers if number in writes]:
+            text += f", from {clock.format_timestamp(min(ends))} to {clock.format_timestamp(max(ends))}"
+        descriptions.append(text)
+    return descriptions
+
+
+def _check_registers(operations: Sequence[RegisterOperation], clock: Clock) -> tuple[list[str], list[str]]:
+    """Return the first violation of linearizability, if any, and why registers could not be checked."""
+    registers = defaultdict(list)
+    for operation in operations:
+        registers[operation.register].append(operation)
+    stale, doubts = [], []
+    for register in sorted(registers):
+        try:
+            if found := find_violation(registers[register]):
+                stale.append(
+                    f"register {register} at {clock.format_timestamp(found.start)}: {describe_violation(found)}"
+                )
+        except SearchLimitError as error:
+            doubts.append(f"register {register}: {error}")
+    return [f"{len(stale)} of {len(registers)} registers went back in time: {first}" for first in stale[:1]], doubts

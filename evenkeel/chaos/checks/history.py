@@ -27,6 +27,7 @@ from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.history.leases import Election
 from evenkeel.chaos.history.metrics import Metrics, NoMetrics
 from evenkeel.chaos.history.poll_history import PollHistory
+from evenkeel.chaos.history.writes import ApiWrites, DataWrites
 from evenkeel.chaos.result import Result
 from evenkeel.kube.clusters.pressure import CpuUsage
 
@@ -99,6 +100,8 @@ class History(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenke
     services: Sequence[tuple[Application, ServiceResult]]
     objectives: Mapping[str, Reading]  # by query
     metrics: Metrics | NoMetrics | None
+    api_writes: ApiWrites | None = None
+    data_writes: DataWrites | None = None
 
 
 def judging_keys(policy: Profile) -> Profile:

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import (
+    acknowledged_writes,
     dependencies,
     in_cluster,
     leaders,
@@ -61,6 +62,7 @@ def _measure(history: History, policy: Profile) -> Result:
         targets=targets,
         unprobed=[str(app) for app in history.applications if str(app) not in reached],
         checks=[
+            *_writes(history),
             *history.record.checks,
             *_fault_checks(history, policy),
             *recoveries.checks(history, policy),
@@ -106,6 +108,14 @@ def _locust(history: History, policy: Profile) -> tuple[list[Target], list[Check
     limit_s = history.limits.of_traffic(policy, history.applications[0]).seconds
     targets, check = locust_requests.evaluate(history.locust, period, limit_s, policy.traffic.observe_only)
     return targets, [check]
+
+
+def _writes(history: History) -> Iterator[Check]:
+    if history.data_writes is not None:
+        yield acknowledged_writes.of_data(history.data_writes, history.times, history.clock)
+    if history.api_writes is not None:
+        samples = () if history.probes.outside is None else history.probes.outside.samples["api-write"]
+        yield acknowledged_writes.of_api(samples, history.api_writes, history.times, history.clock)
 
 
 def _objectives(history: History, policy: Profile) -> Iterator[Check]:

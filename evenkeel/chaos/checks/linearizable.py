@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 
-from evenkeel.chaos.clients.data.history import RegisterOperation
+from evenkeel.chaos.history.writes import RegisterOperation
 
 MAX_STEPS = 2_000_000
 
@@ -42,13 +42,21 @@ def find_violation(operations: Sequence[RegisterOperation], max_steps: int = MAX
     return _search(operations, max_steps)
 
 
+def describe_violation(operation: RegisterOperation) -> str:
+    """Describe an operation that `find_violation` has returned."""
+    value = "nothing" if operation.value is None else operation.value
+    if operation.kind == "read":
+        return f"a client read {value}, but by then it had another value"
+    if operation.kind == "write":
+        return f"a client wrote {value}, and what was read later does not fit"
+    if operation.done:
+        return f"a client swapped {operation.expected} for {value}, but by then it had another value"
+    return f"a client could not swap {operation.expected} for {value}, but that was its value"
+
+
 def _search(operations: Sequence[RegisterOperation], max_steps: int) -> RegisterOperation | None:
-    by_start = sorted(range(len(operations)), key=lambda index: operations[index].began_us)
-    end_times = {
-        index: operation.began_us + operation.took_us
-        for index, operation in enumerate(operations)
-        if operation.done is not None
-    }
+    by_start = sorted(range(len(operations)), key=lambda index: operations[index].start)
+    end_times = {index: operation.end for index, operation in enumerate(operations) if operation.done is not None}
     by_end = sorted(end_times, key=lambda index: end_times[index])
     required_mask = sum(1 << index for index in end_times)  # an operation without a response may have had no effect
     visited: set[tuple[int, int | None]] = {(0, None)}
@@ -67,7 +75,7 @@ def _search(operations: Sequence[RegisterOperation], max_steps: int) -> Register
             violation = operations[next_end]
         states = []
         for index in by_start:
-            if operations[index].began_us > end_times[next_end]:
+            if operations[index].start > end_times[next_end]:
                 break  # it started after an operation that is not yet in the order had ended
             if taken_mask >> index & 1:
                 continue

@@ -7,9 +7,10 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.chaos.checks import acknowledged_writes
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
-from evenkeel.chaos.experiment.measuring.final_checks import check_api_writes
-from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.clients.probes.api_writes import read_back
+from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.run_namespace import RUN_LABEL
 from evenkeel.kube.rest import Rest, RestError
@@ -51,4 +52,5 @@ class StubApi(Rest):
 
 
 def check_writes(api: StubApi, samples: list[Sample]) -> Check:
-    return check_api_writes(api, RUN, samples, FaultTimes(injected=INJECTED, rollback_finished=HEALED), restores=False)
+    times = FaultTimes(injected=INJECTED, rollback_finished=HEALED)
+    return acknowledged_writes.of_api(samples, read_back(api, RUN, samples), times, Clock())

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import ExitStack
 from itertools import cycle
 from types import SimpleNamespace
 from typing import Any
@@ -12,7 +13,8 @@ from typing import Any
 import pytest
 
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.testing import Chaos, Writes, eventually
+from evenkeel.testing import Chaos, DataStore, Writes, eventually
+from tests.chaos.data import servers
 
 pytestmark = pytest.mark.integration(waits=True)
 
@@ -100,3 +102,18 @@ def test_a_fault_can_lose_earlier_writes_but_no_later_ones(chaos: Chaos) -> None
         eventually(lambda: len(rows) > count + 3, within_s=5)
     during = writes.during(SimpleNamespace(times=FaultTimes(injected=now, proven=now, effects_ended=now)))
     assert (during.lost, during.duplicated, writes.lost) == ([rows[0]], [], [rows[0], rows[-1]])
+
+
+def test_a_data_store_shows_what_a_real_server_has_lost_until_it_is_closed(chaos: Chaos) -> None:
+    client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
+    with servers.folder() as home, ExitStack() as cleanup:
+        server = servers.redis(home)
+        cleanup.callback(server.kill)
+        redis = cleanup.enter_context(client.Redis(port=server.port))
+        with DataStore(f"redis://127.0.0.1:{server.port}") as store:
+            writes = written(chaos, store.write, store.read_back)
+            lost = int(redis.rpop(redis.keys()[0]))
+            assert writes.lost == [lost]
+        with pytest.raises(pytest.fail.Exception, match="not open"):
+            assert writes.lost == []
+        assert redis.keys() == []

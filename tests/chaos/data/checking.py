@@ -4,55 +4,54 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from pathlib import Path
 from typing import Protocol
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.checks.data_writes import WriteSummary
-from evenkeel.chaos.clients.data import history, readback
-from evenkeel.chaos.clients.data.history import Outcome, WriteRecord
-from evenkeel.chaos.clients.data.writer import Writer
-from tests.chaos.data.histories import evaluate
+from evenkeel.chaos.checks import acknowledged_writes
+from evenkeel.chaos.clients.data.workload import DataWorkload
+from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.writes import DataWrites
 from tests.chaos.data.servers import TIMEOUT_S, Link
 
 RATE = 400.0  # so that a test is short
 
 
-def count_acknowledged(path: Path, since_us: int = 0) -> int:
-    """Return the number of acknowledged writes in the history that began at or after `since_us`."""
-    _, records = history.read(path)
-    writes = (record for record in records if isinstance(record, WriteRecord) and record.began_us >= since_us)
-    return sum(record.outcome is Outcome.ACKNOWLEDGED for record in writes)
+class Summary:
+    """The verdict on some writes, and their counts. By default, they need not span a fault."""
+
+    def __init__(self, data: DataWrites, injected: float = NEVER, healed: float = -NEVER) -> None:
+        check = acknowledged_writes.of_data(data, FaultTimes(injected=injected, rollback_finished=healed), Clock(0))
+        self.verdict, self.message = check.verdict, check.message
+        found = acknowledged_writes.violations(data.by_writer(), data.stored or (), data.refused)
+        self.anomaly_counts = {violation: len(numbers) for violation, numbers in found.items()}
+        self.acknowledged = sum(write.ok for writer in data.writers for write in writer)
+        self.in_doubt = sum(map(len, data.writers)) - self.acknowledged - len(data.refused)
+        self.registers = {operation.register for operation in data.operations if operation.kind != "read"}
 
 
-def wait_for_writes(path: Path, count: int) -> None:
-    """Wait until `count` writes that began after this call have been acknowledged.
-
-    Start times are compared because the history file is written with a delay.
-    """
-    header, _ = history.read(path)
-    now = header.elapsed_us(time.monotonic())
+def wait_for_writes(workload: DataWorkload, count: int) -> None:
+    """Wait until `count` writes that began after this call have been acknowledged."""
+    now = time.monotonic()
     for _ in attempts(TIMEOUT_S, 0.1):
-        if count_acknowledged(path, now) >= count:
+        if sum(write.ok and write.start >= now for writer in workload.history().writers for write in writer) >= count:
             return
     raise AssertionError(f"no {count} writes were acknowledged within {TIMEOUT_S:g} s")
 
 
-def check(url: str, folder: Path, disrupt: Callable[[Path], None], rate: float = RATE) -> tuple[WriteSummary, Path]:
-    """Write to `url`, read the writes back, and return the summary and the history's path.
-
-    `disrupt` is called with the history's path after the first writes were acknowledged.
-    """
-    writer = Writer(url, folder, rate)
-    writer.start()
+def check(
+    url: str, disrupt: Callable[[DataWorkload], object], rate: float = RATE, within_s: float = TIMEOUT_S
+) -> Summary:
+    """Write to `url`, call `disrupt` after the first acknowledgements, and read the writes back within `within_s`."""
+    workload = DataWorkload(url, rate)
+    workload.start()
     try:
-        wait_for_writes(writer.path, 20)
-        disrupt(writer.path)
-        assert writer.stop() == ""
+        wait_for_writes(workload, 20)
+        disrupt(workload)
+        workload.finish(within_s)
     finally:
-        writer.stop()
-    readback.read_back(writer.path, url, TIMEOUT_S)
-    return evaluate(writer.path), writer.path
+        workload.stop()
+    return Summary(workload.history())
 
 
 class ReplicatedSystem(Protocol):
@@ -66,14 +65,13 @@ class ReplicatedSystem(Protocol):
     def fail_over(self) -> None: ...
 
 
-def check_lagging_replica(system: ReplicatedSystem, folder: Path) -> WriteSummary:
+def check_lagging_replica(system: ReplicatedSystem) -> Summary:
     """Cut off the replica, let the primary accept 50 more writes, fail over, and return the summary."""
 
-    def disrupt(history: Path) -> None:
+    def disrupt(workload: DataWorkload) -> None:
         system.link.cut()
-        wait_for_writes(history, 50)
+        wait_for_writes(workload, 50)
         system.fail_over()
-        wait_for_writes(history, 20)
+        wait_for_writes(workload, 20)
 
-    summary, _ = check(system.url, folder, disrupt)
-    return summary
+    return check(system.url, disrupt)

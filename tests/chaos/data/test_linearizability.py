@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from evenkeel.chaos.checks.linearizable import SearchLimitError, find_violation
-from evenkeel.chaos.clients.data.history import RegisterOperation
+from evenkeel.chaos.history.writes import RegisterOperation
 from tests.chaos.data.histories import read, swap, write
 
 
@@ -18,7 +18,7 @@ def is_valid_order(order: Sequence[RegisterOperation]) -> bool:
     """Return whether the operations can have taken effect in this order."""
     value: int | None = None
     for at, operation in enumerate(order):
-        if any(later.done is not None and later.began_us + later.took_us < operation.began_us for later in order[at:]):
+        if any(later.done is not None and later.end < operation.start for later in order[at:]):
             return False
         if operation.kind == "read":
             if operation.value != value:
@@ -52,9 +52,8 @@ def operations(draw: st.DrawFn) -> RegisterOperation:
     kind = draw(st.sampled_from(["read", "write", "swap"]))
     value = draw(st.none() | VALUES) if kind == "read" else draw(VALUES)
     done = True if kind == "read" else draw(st.sampled_from([True, None] if kind == "write" else [True, False, None]))
-    return RegisterOperation(
-        0, 1, kind, value, draw(VALUES) if kind == "swap" else None, done, draw(TIMES), draw(TIMES)
-    )
+    start = draw(TIMES)
+    return RegisterOperation(0, kind, value, draw(VALUES) if kind == "swap" else None, done, start, start + draw(TIMES))
 
 
 @given(st.lists(operations(), max_size=5))

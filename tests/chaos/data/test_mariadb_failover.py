@@ -10,7 +10,7 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.checks import data_writes
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data.checking import check, check_lagging_replica, wait_for_writes
 from tests.chaos.data.servers import TIMEOUT_S, Link, MariaDB, Server
@@ -64,28 +64,28 @@ class ReplicatedServers:
         self.query(self.replica, "SET GLOBAL read_only = OFF")
 
 
-def test_unreplicated_writes_are_reported_lost(home: Path, tmp_path: Path) -> None:
+def test_unreplicated_writes_are_reported_lost(home: Path) -> None:
     with ExitStack() as cleanup:
         system = ReplicatedServers(home, cleanup)
-        summary = check_lagging_replica(system, tmp_path)
-    assert data_writes.verdict(summary) is Verdict.FAIL
+        summary = check_lagging_replica(system)
+    assert summary.verdict is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert 50 <= summary.anomaly_counts[LOST] < summary.acknowledged - 20
 
 
-def test_no_write_is_lost_with_semi_synchronous_replication(home: Path, tmp_path: Path) -> None:
+def test_no_write_is_lost_with_semi_synchronous_replication(home: Path) -> None:
     with ExitStack() as cleanup:
         semi_synchronous = ("enabled", "timeout=600000", "wait-point=AFTER_SYNC")
         system = ReplicatedServers(home, cleanup, *(f"--rpl-semi-sync-master-{option}" for option in semi_synchronous))
 
-        def disrupt(history: Path) -> None:
+        def disrupt(workload: DataWorkload) -> None:
             system.link.cut()
             for _ in attempts(TIMEOUT_S, 0.05):
                 if system.waiting():
                     break
             system.fail_over()
-            wait_for_writes(history, 20)
+            wait_for_writes(workload, 20)
 
-        summary, _ = check(system.url, tmp_path, disrupt)
-    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
+        summary = check(system.url, disrupt)
+    assert summary.verdict is Verdict.PASS, summary.message
     assert summary.in_doubt, "no write was on its way when the primary died: nothing was tested"

@@ -9,11 +9,9 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.checks import data_writes
-from evenkeel.chaos.clients.data import readback
-from evenkeel.chaos.clients.data.writer import Writer
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from tests.chaos.data import servers
-from tests.chaos.data.histories import evaluate
+from tests.chaos.data.checking import check
 from tests.chaos.data.servers import TIMEOUT_S, Server
 
 client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
@@ -85,20 +83,16 @@ class SentinelGroup:
         raise AssertionError(f"there were no {count:,} writes within {WRITE_TIMEOUT_S:.0f} s")
 
 
-def test_million_acknowledged_writes_survive_three_failovers(home: Path, tmp_path: Path) -> None:
+def test_million_acknowledged_writes_survive_three_failovers(home: Path) -> None:
     with ExitStack() as cleanup:
         group = SentinelGroup(home, cleanup)
-        writer = Writer(group.url, tmp_path, rate=20_000, clients=32)
-        writer.start()
-        try:
+
+        def disrupt(_: DataWorkload) -> None:
             for number in range(FAILOVERS):
                 group.await_writes(WRITES * (number + 1) // (FAILOVERS + 1))
                 group.replace_primary()
             group.await_writes(WRITES + WRITES // 100)  # some stored writes were not acknowledged
-            assert writer.stop() == ""
-        finally:
-            writer.stop()
-        readback.read_back(writer.path, group.url, TIMEOUT_S)
-        summary = evaluate(writer.path)
-    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
+
+        summary = check(group.url, disrupt, rate=20_000)
+    assert summary.verdict is Verdict.PASS, summary.message
     assert summary.acknowledged >= WRITES

@@ -2,26 +2,23 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.checks import data_writes
-from evenkeel.chaos.checks.data_writes import WriteSummary
 from evenkeel.chaos.clients.data import catalogue
 from evenkeel.chaos.clients.data.system import DataError
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import object_store
-from tests.chaos.data.checking import check, wait_for_writes
+from tests.chaos.data.checking import Summary, check, wait_for_writes
 from tests.chaos.data.object_store import ONE_COPY, TWO_COPIES
 
 pytestmark = pytest.mark.nightly(part="standalone")  # the store needs most of a minute to notice the loss
 
 
 def check_across_disk_loss(
-    copies: str, volumes: int, folder: Path, monkeypatch: pytest.MonkeyPatch, *, full_url: bool = False
-) -> WriteSummary:
+    copies: str, volumes: int, monkeypatch: pytest.MonkeyPatch, *, full_url: bool = False
+) -> Summary:
     """Check the store while a volume server is added and the first one is killed for good.
 
     With `full_url`, the URL holds the endpoint and the credentials.
@@ -31,27 +28,27 @@ def check_across_disk_loss(
             monkeypatch.setenv(name, value)
         store.create_bucket("shop")
 
-        def disrupt(history: Path) -> None:
+        def disrupt(workload: DataWorkload) -> None:
             store.add_volume_server("another")
             store.volumes[0].kill()
-            wait_for_writes(history, 20)
+            wait_for_writes(workload, 20)
 
         url = f"s3+http://test:test@{store.url.removeprefix('http://')}/shop/orders" if full_url else "s3://shop/orders"
-        summary, _ = check(url, folder, disrupt)
+        summary = check(url, disrupt)
         assert "Contents" not in store.create_bucket("shop").list_objects_v2(Bucket="shop")
     return summary
 
 
-def test_listed_but_unreadable_objects_are_reported_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    summary = check_across_disk_loss(ONE_COPY, 1, tmp_path, monkeypatch)
-    assert data_writes.verdict(summary) is Verdict.FAIL
+def test_listed_but_unreadable_objects_are_reported_lost(monkeypatch: pytest.MonkeyPatch) -> None:
+    summary = check_across_disk_loss(ONE_COPY, 1, monkeypatch)
+    assert summary.verdict is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert 20 <= summary.anomaly_counts[LOST] <= summary.acknowledged - 20
 
 
-def test_a_store_with_two_copies_keeps_every_object(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    summary = check_across_disk_loss(TWO_COPIES, 2, tmp_path, monkeypatch, full_url=True)
-    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
+def test_a_store_with_two_copies_keeps_every_object(monkeypatch: pytest.MonkeyPatch) -> None:
+    summary = check_across_disk_loss(TWO_COPIES, 2, monkeypatch, full_url=True)
+    assert summary.verdict is Verdict.PASS, summary.message
 
 
 @pytest.mark.parametrize(

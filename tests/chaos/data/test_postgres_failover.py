@@ -4,26 +4,24 @@ promoted.
 
 from __future__ import annotations
 
-import gzip
 import shutil
 from collections.abc import Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
-import msgspec
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.checks import data_writes
 from evenkeel.chaos.checks.linearizable import find_violation
-from evenkeel.chaos.clients.data import readback
 from evenkeel.chaos.clients.data.catalogue import find
-from evenkeel.chaos.clients.data.writer import Writer
+from evenkeel.chaos.clients.data.store import DataStore
+from evenkeel.chaos.clients.data.system import DataError
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
 from tests.chaos.data.checking import check, check_lagging_replica, wait_for_writes
-from tests.chaos.data.histories import evaluate, read, write
+from tests.chaos.data.histories import read, write
 from tests.chaos.data.servers import TIMEOUT_S, Link, Postgres, Server
 
 pytestmark = pytest.mark.integration
@@ -80,20 +78,20 @@ def home(template: Path) -> Iterator[Path]:
         yield path
 
 
-def test_unreplicated_writes_are_reported_lost(home: Path, tmp_path: Path) -> None:
+def test_unreplicated_writes_are_reported_lost(home: Path) -> None:
     with ExitStack() as cleanup:
         system = ReplicatedServers(home, cleanup)
-        summary = check_lagging_replica(system, tmp_path)
-    assert data_writes.verdict(summary) is Verdict.FAIL
+        summary = check_lagging_replica(system)
+    assert summary.verdict is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert 50 <= summary.anomaly_counts[LOST] < summary.acknowledged - 20
-    assert len(summary.anomaly_examples[LOST]) == data_writes.MAX_LISTED_WRITES
 
 
 def test_stale_register_after_failover_is_not_linearizable(home: Path) -> None:
     with ExitStack() as cleanup:
         system = ReplicatedServers(home, cleanup)
-        table = find(system.url, "run").connect()
+        table = find(system.url, "run")
+        table.connect()
         cleanup.callback(table.close)
         table.prepare()
         table.set(0, 1)
@@ -102,12 +100,13 @@ def test_stale_register_after_failover_is_not_linearizable(home: Path) -> None:
         system.link.cut()
         table.set(0, 2)
         system.fail_over()
-        new_table = find(system.url, "run").connect()
+        new_table = find(system.url, "run")
+        new_table.connect()
         cleanup.callback(new_table.close)
         assert find_violation([write(1, 0, 1), write(2, 2, 3), read(new_table.read(0), 4, 5)]) is not None
 
 
-def test_no_write_is_lost_with_synchronous_replication(home: Path, tmp_path: Path) -> None:
+def test_no_write_is_lost_with_synchronous_replication(home: Path) -> None:
     with ExitStack() as cleanup:
         system = ReplicatedServers(home, cleanup)
         system.query(system.primary, "SELECT 1")
@@ -118,31 +117,45 @@ def test_no_write_is_lost_with_synchronous_replication(home: Path, tmp_path: Pat
             connection.execute("SELECT pg_reload_conf()")
         system.until(system.primary, "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'")
 
-        def disrupt(history: Path) -> None:
+        def disrupt(workload: DataWorkload) -> None:
             system.link.cut()
             system.until(system.primary, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
             system.fail_over()
-            wait_for_writes(history, 20)
+            wait_for_writes(workload, 20)
 
-        summary, _ = check(system.url, tmp_path, disrupt)
-    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
+        summary = check(system.url, disrupt)
+    assert summary.verdict is Verdict.PASS, summary.message
     assert summary.in_doubt, "no write was on its way when the primary died: nothing was tested"
     assert summary.registers
 
 
-def test_read_back_from_another_server_is_unknown(home: Path, tmp_path: Path) -> None:
-    server = Postgres(home).start("first")
-    try:
+def test_writes_are_not_read_back_from_another_system(home: Path) -> None:
+    with ExitStack() as cleanup:
+        other = Postgres(cleanup.enter_context(servers.folder()))
+        other.initialize()
+        first = Postgres(home).start("first")
+        cleanup.callback(first.kill)
+        second = other.start("first")
+        cleanup.callback(second.kill)
+        with DataStore(f"postgres://evenkeel@127.0.0.1:{first.port},127.0.0.1:{second.port}/postgres") as store:
+            first.kill()
+            with pytest.raises(DataError, match="reaches another system"):
+                store.read_back()
+
+
+def test_a_write_without_a_response_times_out_and_only_the_own_tables_are_dropped(home: Path) -> None:
+    tables = "SELECT tablename FROM pg_tables WHERE schemaname = 'public'"
+    with ExitStack() as cleanup:
+        server = Postgres(home).start("first")
+        cleanup.callback(server.kill)
         url = f"postgres://evenkeel@127.0.0.1:{server.port}/postgres"
-        writer = Writer(url, tmp_path)
-        writer.start()
-        writer.stop()
-        header, rest = gzip.decompress(writer.path.read_bytes()).split(b"\n", 1)
-        other_header = msgspec.json.decode(header) | {"identity": "7000000000000000000"}
-        writer.path.write_bytes(gzip.compress(msgspec.json.encode(other_header) + b"\n" + rest))
-        readback.read_back(writer.path, url, within_s=0)
-    finally:
-        server.kill()
-    summary = evaluate(writer.path)
-    assert data_writes.verdict(summary) is Verdict.UNKNOWN
-    assert "reaches another system" in " ".join(summary.errors)
+        connection = cleanup.enter_context(psycopg.connect(url, autocommit=True))
+        connection.execute("CREATE TABLE evenkeel_orders ()")
+        with DataStore(url) as store:
+            with connection.transaction():
+                connection.execute(f"LOCK {', '.join(name for (name,) in connection.execute(tables))}")
+                with pytest.raises(psycopg.OperationalError):
+                    store.write(1)
+            store.write(2)
+            assert 2 in store.read_back()
+        assert connection.execute(tables).fetchall() == [("evenkeel_orders",)]

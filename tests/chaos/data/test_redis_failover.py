@@ -10,8 +10,8 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.checks import data_writes
 from evenkeel.chaos.clients.data.catalogue import find
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
 from tests.chaos.data.checking import check, wait_for_writes
@@ -74,32 +74,31 @@ class ReplicatedServers:
         self.address.target_port = first.port
 
 
-def test_unreplicated_writes_are_reported_lost(home: Path, tmp_path: Path) -> None:
+def test_unreplicated_writes_are_reported_lost(home: Path) -> None:
     with ExitStack() as cleanup:
         system = ReplicatedServers(home, cleanup)
 
-        def disrupt(history: Path) -> None:
+        def disrupt(workload: DataWorkload) -> None:
             for link in system.links:
                 link.cut()
-            wait_for_writes(history, 50)
+            wait_for_writes(workload, 50)
             system.fail_over()
-            wait_for_writes(history, 20)
+            wait_for_writes(workload, 20)
 
-        summary, _ = check(f"redis://127.0.0.1:{system.address.port}", tmp_path, disrupt)
-    assert data_writes.verdict(summary) is Verdict.FAIL
+        summary = check(f"redis://127.0.0.1:{system.address.port}", disrupt)
+    assert summary.verdict is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert 50 <= summary.anomaly_counts[LOST] < summary.acknowledged - 20
-    assert len(summary.anomaly_examples[LOST]) == data_writes.MAX_LISTED_WRITES
 
 
-def test_no_write_is_lost_that_waited_for_a_replica(home: Path, tmp_path: Path) -> None:
+def test_no_write_is_lost_that_waited_for_a_replica(home: Path) -> None:
     with ExitStack() as cleanup:
         system = ReplicatedServers(home, cleanup, "--min-replicas-to-write", "1")
 
         def written() -> int:
             return sum(system.query(system.primary, "LLEN", name) for name in system.query(system.primary, "KEYS", "*"))
 
-        def disrupt(history: Path) -> None:
+        def disrupt(workload: DataWorkload) -> None:
             for link in system.links:
                 link.cut()
             before = written()
@@ -107,14 +106,14 @@ def test_no_write_is_lost_that_waited_for_a_replica(home: Path, tmp_path: Path) 
                 if written() > before:
                     break
             system.fail_over()
-            wait_for_writes(history, 20)
+            wait_for_writes(workload, 20)
 
-        summary, _ = check(f"redis://127.0.0.1:{system.address.port}?wait=1", tmp_path, disrupt)
-    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
+        summary = check(f"redis://127.0.0.1:{system.address.port}?wait=1", disrupt)
+    assert summary.verdict is Verdict.PASS, summary.message
     assert summary.in_doubt, "no write was on its way when the primary died: nothing was tested"
 
 
-def test_clients_find_the_new_primary_through_sentinel(home: Path, tmp_path: Path) -> None:
+def test_clients_find_the_new_primary_through_sentinel(home: Path) -> None:
     with ExitStack() as cleanup:
         system = ReplicatedServers(home, cleanup)
         sentinel = servers.sentinel(home, system.primary.port)
@@ -124,21 +123,22 @@ def test_clients_find_the_new_primary_through_sentinel(home: Path, tmp_path: Pat
                 if connection.sentinel_master("shop")["num-slaves"] == 2:
                     break
 
-        def disrupt(history: Path) -> None:
+        def disrupt(workload: DataWorkload) -> None:
             system.pause_writes()
             system.primary.kill()
-            wait_for_writes(history, 20)
+            wait_for_writes(workload, 20)
 
-        summary, _ = check(f"redis+sentinel://127.0.0.1:{sentinel.port}/shop/0?wait=1", tmp_path, disrupt)
-    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
+        summary = check(f"redis+sentinel://127.0.0.1:{sentinel.port}/shop/0?wait=1", disrupt)
+    assert summary.verdict is Verdict.PASS, summary.message
 
 
 def test_client_can_reconnect_more_than_100_times(home: Path) -> None:
     """The client library's own pool stops at a hundred connections, also when all of them are closed."""
     server = servers.redis(home)
     try:
-        system = find(f"redis://127.0.0.1:{server.port}/0", "run", 1)
+        system = find(f"redis://127.0.0.1:{server.port}/0", "run")
         for _ in range(150):
-            system.connect().close()
+            system.connect()
+            system.close()
     finally:
         server.kill()

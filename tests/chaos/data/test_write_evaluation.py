@@ -3,91 +3,90 @@
 from __future__ import annotations
 
 from collections import Counter
-from pathlib import Path
-from tempfile import TemporaryDirectory
+from collections.abc import Iterable, Sequence
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.checks.data_writes import (
-    OUT_OF_ORDER,
-    REFUSED_BUT_STORED,
-    explain,
-    verdict,
-)
-from evenkeel.chaos.clients.data.history import Outcome
+from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.history.writes import DUPLICATED, LOST
-from tests.chaos.data.histories import acknowledged, evaluate, history, stored, writes
+from evenkeel.chaos.history.writes import DUPLICATED, LOST, OUT_OF_ORDER, REFUSED_BUT_STORED, DataWrites
+from tests.chaos.data.checking import Summary
+from tests.chaos.data.histories import read, write
 
-OK = Outcome.ACKNOWLEDGED
-IN_DOUBT = Outcome.IN_DOUBT
-REFUSED = Outcome.REFUSED
-
-
-def test_writes_stored_once_and_in_order_pass(tmp_path: Path) -> None:
-    summary = evaluate(history(tmp_path, acknowledged(9), stored(range(9))))
-    assert verdict(summary) is Verdict.PASS
-    assert "9 writes acknowledged" in explain(summary)[0]
+OK, IN_DOUBT, REFUSED = "", "no response", "refused"
 
 
-def test_lost_write_is_reported_with_its_time_and_a_remedy(tmp_path: Path) -> None:
-    summary = evaluate(history(tmp_path, acknowledged(9), stored([0, 1, 2, 4, 5, 6, 7, 8])))
-    assert verdict(summary) is Verdict.FAIL
-    lines = explain(summary)
-    assert lines[1] == "1 acknowledged but lost, from 22:13:24.500Z to 22:13:24.500Z: client/write 1/3"
-    assert "min-replicas-to-write" in lines[2]
+def history(outcomes: Sequence[str], stored: Iterable[int]) -> DataWrites:
+    """Return one write per second, starting at 1 s. Each takes half a second."""
+    return DataWrites(
+        address="redis://cache",
+        advice="wait for a replica",
+        writers=[[Call("writer 0", number + 1, 0.5, error) for number, error in enumerate(outcomes)]],
+        refused=[number for number, outcome in enumerate(outcomes) if outcome == REFUSED],
+        stored=list(stored),
+        read_problem="",
+        operations=(),
+        problems=(),
+    )
 
 
-def test_write_in_doubt_may_be_stored_or_missing(tmp_path: Path) -> None:
-    records = writes([OK, IN_DOUBT, IN_DOUBT, OK])
-    assert verdict(evaluate(history(tmp_path, records, stored([0, 1, 3])))) is Verdict.PASS
+COMPLETE = history([OK] * 9, range(9))
 
 
-def test_only_a_write_in_doubt_may_be_stored_out_of_order(tmp_path: Path) -> None:
-    for outcome, expected in ((IN_DOUBT, {}), (OK, {OUT_OF_ORDER: 1})):
-        summary = evaluate(history(tmp_path, writes([OK, outcome, OK]), stored([0, 2, 1]), name=outcome))
-        assert summary.anomaly_counts == expected
+def test_lost_writes_are_reported_with_their_times_and_a_remedy() -> None:
+    summary = Summary(history([OK] * 5000, [0]))
+    assert (summary.verdict, summary.anomaly_counts) == (Verdict.FAIL, {LOST: 4999})
+    assert all(part in summary.message for part in ("00:00:02.5", "01:23:20.5", COMPLETE.advice))
+    assert len(summary.message) < 300
 
 
-def test_longest_time_without_an_acknowledgement_is_reported(tmp_path: Path) -> None:
-    records = writes([OK, OK, IN_DOUBT, REFUSED, OK, OK])
-    summary = evaluate(history(tmp_path, records, stored([0, 1, 4, 5])))
-    assert summary.longest_unacknowledged_s == 3.0
-    assert explain(summary)[0].endswith("1 refused; a client had none acknowledged for 3.0 s, from 22:13:22.500Z on")
-    assert "had none" not in explain(evaluate(history(tmp_path, acknowledged(9), stored(range(9)), name="steady")))[0]
+def test_write_in_doubt_may_be_stored_late_or_never() -> None:
+    assert Summary(history([OK, IN_DOUBT, IN_DOUBT, OK], [0, 3, 1])).verdict is Verdict.PASS
 
 
-def test_only_the_last_read_back_counts(tmp_path: Path) -> None:
-    summary = evaluate(history(tmp_path, acknowledged(4), stored(range(4)), stored([0, 1])))
-    assert summary.anomaly_counts == {LOST: 2}
+def test_the_order_must_hold_only_for_each_writer() -> None:
+    two_writers = replace(COMPLETE, writers=[COMPLETE.writers[0][:2]] * 2)
+    assert Summary(replace(two_writers, stored=[1, 3, 0, 2])).verdict is Verdict.PASS
+    assert Summary(replace(two_writers, stored=[0, 3, 1, 2])).anomaly_counts == {OUT_OF_ORDER: 1}
 
 
-def test_only_the_first_lost_writes_are_listed(tmp_path: Path) -> None:
-    summary = evaluate(history(tmp_path, acknowledged(5000), stored([])))
-    assert summary.anomaly_counts == {LOST: 5000}
-    assert summary.anomaly_examples[LOST] == ["1/0", "1/1", "1/2", "1/3", "1/4"]
-    assert summary.anomaly_periods[LOST] == "22:13:21.500Z to 23:36:40.500Z"
+def test_a_stale_register_fails_although_every_write_is_stored() -> None:
+    assert Summary(replace(COMPLETE, operations=[write(1, 0, 1), read(None, 2, 3)])).verdict is Verdict.FAIL
 
 
-def test_unknown_unless_writes_span_the_fault(tmp_path: Path) -> None:
-    path = history(tmp_path, acknowledged(9), stored(range(9)))  # the first ends at 6.5 s, and the last begins at 14 s
-    assert verdict(evaluate(path, injected=6.5, healed=14.0)) is Verdict.PASS
-    for injected, healed in ((6.4, 8.0), (9.0, 14.1), (9.0, NEVER)):
-        assert verdict(evaluate(path, injected=injected, healed=healed)) is Verdict.UNKNOWN
+def test_the_longest_outage_is_reported() -> None:
+    assert "outage of a client 3.0 s" in Summary(history([OK, OK, IN_DOUBT, REFUSED, OK, OK], [0, 1, 4, 5])).message
+    assert "outage" not in Summary(COMPLETE).message
 
 
-def test_the_write_of_the_read_back_does_not_show_that_clients_can_write_again(tmp_path: Path) -> None:
-    path = history(tmp_path, [*acknowledged(3), *acknowledged(9, client=0)], stored(range(3)))
-    assert verdict(evaluate(path, injected=7.0, healed=11.0)) is Verdict.UNKNOWN
+def test_unknown_unless_writes_span_the_fault() -> None:
+    assert Summary(COMPLETE, injected=1.5, healed=9.0).verdict is Verdict.PASS
+    for injected, healed in ((1.4, 3.0), (4.0, 9.1), (4.0, NEVER)):
+        assert Summary(COMPLETE, injected, healed).verdict is Verdict.UNKNOWN
 
 
-@given(st.lists(st.sampled_from(Outcome), min_size=1, max_size=12), st.data())
-def test_anomaly_counts_match_a_brute_force_count(outcomes: list[Outcome], data: st.DataObject) -> None:
+@pytest.mark.parametrize(
+    "data",
+    [
+        pytest.param(history([], []), id="no writes"),
+        pytest.param(history([REFUSED] * 9, []), id="only refused writes"),
+        pytest.param(replace(COMPLETE, stored=None), id="no read-back"),
+        pytest.param(replace(COMPLETE, problems=["the client has stopped"]), id="a stopped client"),
+        pytest.param(replace(COMPLETE, stored=range(12)), id="stored writes that nobody made"),
+    ],
+)
+def test_an_incomplete_history_is_unknown(data: DataWrites) -> None:
+    assert Summary(data).verdict is Verdict.UNKNOWN
+
+
+@given(st.lists(st.sampled_from([OK, IN_DOUBT, REFUSED]), min_size=1, max_size=12), st.data())
+def test_anomaly_counts_match_a_brute_force_count(outcomes: list[str], data: st.DataObject) -> None:
     stored_numbers = data.draw(st.lists(st.integers(0, len(outcomes) - 1), max_size=16))
-    with TemporaryDirectory() as folder:
-        summary = evaluate(history(Path(folder), writes(outcomes), stored(stored_numbers)))
+    summary = Summary(history(outcomes, stored_numbers))
     occurrences = Counter(stored_numbers)
     late = {
         n
@@ -95,10 +94,10 @@ def test_anomaly_counts_match_a_brute_force_count(outcomes: list[Outcome], data:
         if n not in stored_numbers[:at] and any(before > n for before in stored_numbers[:at])
     }
     expected_counts = {
-        LOST: sum(outcome is OK and not occurrences[n] for n, outcome in enumerate(outcomes)),
+        LOST: sum(outcome == OK and not occurrences[n] for n, outcome in enumerate(outcomes)),
         DUPLICATED: sum(count > 1 for count in occurrences.values()),
-        REFUSED_BUT_STORED: sum(outcome is REFUSED and occurrences[n] == 1 for n, outcome in enumerate(outcomes)),
-        OUT_OF_ORDER: sum(occurrences[n] == 1 and outcomes[n] is OK for n in late),
+        REFUSED_BUT_STORED: sum(outcome == REFUSED and n in occurrences for n, outcome in enumerate(outcomes)),
+        OUT_OF_ORDER: sum(outcomes[n] == OK for n in late),
     }
     assert summary.anomaly_counts == {anomaly: count for anomaly, count in expected_counts.items() if count}
-    assert (verdict(summary) is Verdict.FAIL) == any(expected_counts.values())
+    assert (summary.verdict is Verdict.FAIL) == any(expected_counts.values())

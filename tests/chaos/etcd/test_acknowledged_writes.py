@@ -11,7 +11,7 @@ import pytest
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.checks import data_writes
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data.checking import check, wait_for_writes
 from tests.chaos.etcd.local_etcd import NAMES, LocalEtcd
@@ -38,18 +38,18 @@ def stop(local_etcd: LocalEtcd) -> None:
                     break
 
 
-def test_no_acknowledged_write_is_lost_when_the_leader_dies(local_etcd: LocalEtcd, tmp_path: Path) -> None:
-    def meanwhile(history: Path) -> None:
+def test_no_acknowledged_write_is_lost_when_the_leader_dies(local_etcd: LocalEtcd) -> None:
+    def meanwhile(workload: DataWorkload) -> None:
         local_etcd.kill(local_etcd.wait_for_leader(), "etcd")
-        wait_for_writes(history, 200)
+        wait_for_writes(workload, 200)
 
-    account, _ = check(url(local_etcd), tmp_path, meanwhile)
-    assert data_writes.verdict(account) is Verdict.PASS, data_writes.explain(account)
+    account = check(url(local_etcd), meanwhile)
+    assert account.verdict is Verdict.PASS, account.message
     assert account.in_doubt, "no write was on its way when the leader died: nothing was tested"
 
 
 def test_lost_writes_are_reported_when_members_start_from_stale_data(local_etcd: LocalEtcd, tmp_path: Path) -> None:
-    def meanwhile(history: Path) -> None:
+    def meanwhile(workload: DataWorkload) -> None:
         processes = [kubelet.pid or 0 for kubelet in local_etcd.kubelets.values()]
         for process in processes:
             os.kill(process, signal.SIGSTOP)
@@ -57,14 +57,14 @@ def test_lost_writes_are_reported_when_members_start_from_stale_data(local_etcd:
             shutil.copytree(local_etcd.path(name, DISK), tmp_path / "copies" / name)
         for process in processes:
             os.kill(process, signal.SIGCONT)
-        wait_for_writes(history, 50)
+        wait_for_writes(workload, 50)
         stop(local_etcd)
         for name, kubelet in local_etcd.kubelets.items():
             shutil.rmtree(local_etcd.path(name, DISK))
             shutil.copytree(tmp_path / "copies" / name, local_etcd.path(name, DISK))
             kubelet.stopped.clear()
-        wait_for_writes(history, 20)
+        wait_for_writes(workload, 20)
 
-    account, _ = check(url(local_etcd), tmp_path, meanwhile)
-    assert data_writes.verdict(account) is Verdict.FAIL
+    account = check(url(local_etcd), meanwhile)
+    assert account.verdict is Verdict.FAIL
     assert account.anomaly_counts[LOST] >= 50

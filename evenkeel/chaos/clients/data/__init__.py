@@ -1,5 +1,5 @@
-"""The client of `--data`, which shows whether a database or queue keeps the writes that it acknowledges.
+"""Adapters that let `chaos.writes` and `--data` write numbers to a database or queue, and read them back.
 
-`writer` starts a process that writes at a steady rate, and `readback` reads everything back. Both append to one history
-file, from which alone `checks.data_writes` computes the verdict. Each supported system is a module in `systems/`.
+Each supported system is a module in `systems/`. `store.DataStore` adds what they have in common, and `workload` has the
+clients of `--data`.
 """

@@ -9,7 +9,8 @@ from functools import cache
 from evenkeel.base.installation.version import install_hint
 from evenkeel.base.wording import did_you_mean
 from evenkeel.chaos.clients.data import systems
-from evenkeel.chaos.clients.data.system import TIMEOUT_S, DataError, System, describe_error, display_url
+from evenkeel.chaos.clients.data.system import DataError, System, display_url
+from evenkeel.chaos.clients.functions.caller import describe
 
 
 @cache
@@ -27,7 +28,7 @@ def systems_by_scheme() -> dict[str, type[System]]:
     return by_scheme
 
 
-def find(url: str, run: str = "", clients: int = 0, timeout_s: float = TIMEOUT_S) -> System:
+def find(url: str, run: str = "") -> System:
     """Return the system for a URL. The arguments are those of `System`.
 
     Raises:
@@ -39,11 +40,11 @@ def find(url: str, run: str = "", clients: int = 0, timeout_s: float = TIMEOUT_S
         raise DataError(f"{display_url(url)!r} is not the URL of a supported data store{hint}")
     system_class = systems_by_scheme()[scheme]
     try:
-        return system_class(url, run, clients, timeout_s)
+        return system_class(url, run)
     except ImportError as error:
         raise DataError(
             f"to check {display_url(url)}, install its client library: {install_hint(system_class.extra)} ({error})"
         ) from error
     except Exception as error:  # each client library has its own exception for an invalid URL
-        reason = str(error) if isinstance(error, DataError) else describe_error(error)
+        reason = str(error) if isinstance(error, DataError) else describe(error)
         raise DataError(f"{display_url(url)} can't be used: {reason}") from error

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 import msgspec
 
 from evenkeel.chaos.clients.prober.sample import Sample
+from evenkeel.chaos.history.writes import ApiWrites
 from evenkeel.chaos.safety import lease
 from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, NAMESPACE, RUN_LABEL
 from evenkeel.kube.objects.base import ObjectList
@@ -59,18 +60,16 @@ def _read(rest: Rest, run: str) -> list[StoredWrite]:
     raise RestError(f"GET {CONFIG_MAPS_PATH}: the list did not end after {MAX_PAGES} pages of {PAGE_SIZE}")
 
 
-def read_back(rest: Rest, run: str, samples: Sequence[Sample]) -> list[StoredWrite]:
-    """Return the stored writes of a run whose probe has recorded `samples`.
-
-    Raises:
-        RestError: They can't be read, or the run's Lease has disappeared together with all of them.
-        KeyError, ValueError: One of the ConfigMaps is not such a write.
-    """
-    written = _read(rest, run)
+def read_back(rest: Rest, run: str, samples: Sequence[Sample], *, restores: bool = False) -> ApiWrites:
+    """Return the stored writes of a run whose probe has recorded `samples`, or why they can't be read."""
     acknowledged = {s.seq for s in samples if s.ok}
-    if acknowledged - {write.key for write in written}:  # the list may have been incomplete
-        written = list(dict.fromkeys([*written, *_read(rest, run)]))
-    if acknowledged and not written and not lease.is_held_by(rest, run):
-        message = "all acknowledged writes and this run's Lease are gone: somebody deleted namespace"
-        raise RestError(f"{message} {NAMESPACE}, or a different cluster now responds")
-    return written
+    try:
+        written = _read(rest, run)
+        if acknowledged - {write.key for write in written}:  # the list may have been incomplete
+            written = list(dict.fromkeys([*written, *_read(rest, run)]))
+        if acknowledged and not written and not lease.is_held_by(rest, run):
+            message = "all acknowledged writes and this run's Lease are gone: somebody deleted namespace"
+            return ApiWrites((), problem=f"{message} {NAMESPACE}, or a different cluster now responds")
+    except (RestError, KeyError, ValueError) as error:
+        return ApiWrites((), problem=str(error))
+    return ApiWrites([write.key for write in sorted(written, key=lambda write: write.version)], restores)

@@ -65,6 +65,8 @@ def collect(run: ExperimentRun, measurement: Measurement) -> History:
         services=services.results(run, measurement),
         objectives=measurement.objective_readings,
         metrics=metrics.read(run, probed_until=measurement.probed_until),
+        api_writes=measurement.api_writes,
+        data_writes=None if measurement.writer is None else measurement.writer.history(),
     )
 
 

@@ -8,7 +8,7 @@ import msgspec
 
 from evenkeel.chaos.checks.audit_detection import ControlBaseline
 from evenkeel.chaos.checks.outage_limit import ClientLimits
-from evenkeel.chaos.clients.data.writer import Writer
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.service_requests import Choice
@@ -19,6 +19,7 @@ from evenkeel.chaos.context.edges import EdgeObservation
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.writes import ApiWrites
 from evenkeel.kube.clusters.pressure import CpuUsage
 from evenkeel.model.impact.outage_limit import ServiceNames
 
@@ -33,7 +34,7 @@ class Measurement(msgspec.Struct):
     prober: Prober | None = None
     clients: list[Client] = []  # the probe pods inside the cluster
     unprobed_reasons: list[str] = []  # what is not measured from inside, and why
-    writer: Writer | None = None  # writes to the user's own database or queue
+    writer: DataWorkload | None = None  # writes to the user's own database or queue
     traffic: UserTraffic | None = None  # the user's own locustfile
     objectives: Objectives | None = None
 
@@ -41,6 +42,7 @@ class Measurement(msgspec.Struct):
     connections_reset: float = NEVER  # of a fault on edges; for a delay, when its observation ended
     probed_until: float = NEVER
 
+    api_writes: ApiWrites | None = None
     objective_readings: Mapping[str, Reading] = {}
     cpu_usage: list[CpuUsage | None] = []  # read between the phases
     edge_observations: list[EdgeObservation] = []  # for each of the victim's edges, if the fault ran to its end
@@ -71,4 +73,4 @@ class Measurement(msgspec.Struct):
             if client is not None:
                 client.stop()
         if self.writer is not None:
-            self.writer.abandon()
+            self.writer.stop()

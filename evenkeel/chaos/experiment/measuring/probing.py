@@ -11,7 +11,7 @@ import msgspec
 
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.data.system import DataError
-from evenkeel.chaos.clients.data.writer import Writer
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.clients.prober.config import REFERENCE, Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober, ProberError
 from evenkeel.chaos.clients.probes import long_timeouts, user_probes
@@ -67,7 +67,7 @@ def start(run: ExperimentRun, measurement: Measurement) -> None:
         clients.start(run, measurement, MAX_DURATION_S)
         if data := run.settings.data_url or write_url(fault.observers, context):
             rate = run.settings.data_rate if run.settings.data_url else DEFAULT_WRITE_RATE
-            measurement.writer = Writer(data, run.settings.samples_directory(), rate)
+            measurement.writer = DataWorkload(data, rate)
             measurement.writer.start()
     except (ProberError, ClusterError, ArtifactError, DataError, OSError) as error:
         raise NotMeasuredError(f"could not start measuring availability before the fault: {error}") from error

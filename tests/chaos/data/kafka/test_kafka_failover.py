@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import ExitStack
-from pathlib import Path
 
 import pytest
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.chaos.checks import data_writes
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
 from tests.chaos.data.checking import check, wait_for_writes
@@ -25,26 +24,26 @@ def brokers() -> Iterator[Brokers]:
         yield Brokers(home, cleanup)
 
 
-def test_unreplicated_messages_are_reported_lost_with_acks_1(brokers: Brokers, tmp_path: Path) -> None:
-    def disrupt(history: Path) -> None:
+def test_unreplicated_messages_are_reported_lost_with_acks_1(brokers: Brokers) -> None:
+    def disrupt(workload: DataWorkload) -> None:
         brokers.link.cut()
-        wait_for_writes(history, 100)
+        wait_for_writes(workload, 100)
         brokers.running[1].kill()
-        wait_for_writes(history, 20)
+        wait_for_writes(workload, 20)
 
-    summary, _ = check(f"{brokers.url}?acks=1", tmp_path, disrupt)
-    assert data_writes.verdict(summary) is Verdict.FAIL
+    summary = check(f"{brokers.url}?acks=1", disrupt)
+    assert summary.verdict is Verdict.FAIL
     assert summary.anomaly_counts.keys() == {LOST}
     assert summary.anomaly_counts[LOST] >= 20
 
 
-def test_no_message_is_lost_with_acks_all(brokers: Brokers, tmp_path: Path) -> None:
-    def disrupt(history: Path) -> None:
+def test_no_message_is_lost_with_acks_all(brokers: Brokers) -> None:
+    def disrupt(workload: DataWorkload) -> None:
         brokers.link.cut()
-        wait_for_writes(history, 20)  # to partitions that the other broker leads
+        wait_for_writes(workload, 20)  # to partitions that the other broker leads
         brokers.running[1].kill()
-        wait_for_writes(history, 20)
+        wait_for_writes(workload, 20)
 
-    summary, _ = check(brokers.url, tmp_path, disrupt)
-    assert data_writes.verdict(summary) is Verdict.PASS, data_writes.explain(summary)
+    summary = check(brokers.url, disrupt)
+    assert summary.verdict is Verdict.PASS, summary.message
     assert summary.in_doubt, "no message was on its way when the broker died: nothing was tested"

@@ -1,4 +1,4 @@
-"""The data check for etcd: each write is one key.
+"""The adapter for etcd: each write is one key.
 
 It uses etcd's JSON gateway (/v3/kv/…, since 3.4), so no client library is needed. The scheme `etcds` uses TLS; the
 query options `ca`, `cert` and `key` name the files.
@@ -6,6 +6,7 @@ query options `ca`, `cert` and `key` name the files.
 
 from __future__ import annotations
 
+import itertools
 import json
 import ssl
 from base64 import b64decode, b64encode
@@ -14,12 +15,11 @@ from http.client import HTTPConnection, HTTPSConnection
 from typing import Any
 
 from evenkeel.chaos.clients.data.system import (
-    Connection,
+    TIMEOUT_S,
     DataError,
     RefusedWriteError,
     System,
     connect_first,
-    shutdown_socket,
 )
 
 PORT = 2379
@@ -30,6 +30,7 @@ REFUSAL_CODES = {3, 7, 8, 9, 16}
 
 etcd checks these before it proposes a write to its members.
 """
+_connections = itertools.count()  # spreads the clients over the members
 
 
 class Etcd(System):
@@ -39,9 +40,10 @@ class Etcd(System):
     advice = "run three members, and never restore one from a backup while the others keep running"
     registers = True
 
-    def __init__(self, url: str, run: str, clients: int, timeout_s: float) -> None:
-        super().__init__(url, run, clients, timeout_s)
+    def __init__(self, url: str, run: str) -> None:
+        super().__init__(url, run)
         self._members = self.endpoints(PORT)
+        self._prefix = f"evenkeel/{run}/"
         self._tls: ssl.SSLContext | None = None
         if unknown := self.query.keys() - {"ca", "cert", "key"}:
             raise DataError(f"unknown option {min(unknown)!r}: the URL may only have the options ca, cert and key")
@@ -50,28 +52,20 @@ class Etcd(System):
             if "cert" in self.query:
                 self._tls.load_cert_chain(self.query["cert"], self.query.get("key"))
 
-    def connect(self) -> EtcdConnection:
+    def connect(self) -> None:
         """Connect to the next reachable member, because the previous one may be partitioned from the others."""
-        self._members = [*self._members[1:], self._members[0]]
-        return connect_first(self._members, lambda member: EtcdConnection(self, self._http_connection(*member)))
+        first = next(_connections) % len(self._members)
+        connect_first([*self._members[first:], *self._members[:first]], self._connect)
 
-    def _http_connection(self, host: str, port: int) -> HTTPConnection:
+    def _connect(self, host: str, port: int) -> None:
         if self._tls is None:
-            return HTTPConnection(host, port, timeout=self.timeout_s)
-        return HTTPSConnection(host, port, timeout=self.timeout_s, context=self._tls)
-
-
-class EtcdConnection(Connection):
-    """A connection to one etcd member, for the keys under the run's prefix."""
-
-    def __init__(self, system: Etcd, http: HTTPConnection) -> None:
-        self._http = http
-        self._clients = system.clients
-        self._prefix = f"evenkeel/{system.run}/"
+            self._http = HTTPConnection(host, port, timeout=TIMEOUT_S)
+        else:
+            self._http = HTTPSConnection(host, port, timeout=TIMEOUT_S, context=self._tls)
+        self._http.connect()
         self._headers: dict[str, str] = {}
-        http.connect()
-        if system.user:
-            granted = self._request("auth/authenticate", name=system.user, password=system.password)
+        if self.user:
+            granted = self._request("auth/authenticate", name=self.user, password=self.password)
             self._headers["Authorization"] = granted["token"]
 
     def _request(self, method: str, **request: Any) -> dict[str, Any]:
@@ -84,18 +78,14 @@ class EtcdConnection(Connection):
             raise RefusedWriteError(body.get("message", ""))
         raise ConnectionError(body.get("message", f"HTTP status {response.status}"))
 
-    def write(self, client: int, number: int) -> None:
-        self._request("kv/put", key=_base64(f"{self._prefix}{client}/{number:012}"), value="")
+    def write(self, number: int) -> None:
+        self._request("kv/put", key=_base64(f"{self._prefix}writes/{number:012}"), value="")
 
-    def stored_writes(self) -> Iterator[tuple[int, int]]:
+    def stored_writes(self) -> Iterator[int]:
         """Yield the writes in order of creation revision, each as many times as its key was written."""
-        for client in range(self._clients + 1):
-            writes = [
-                (int(key["create_revision"]), int(b64decode(key["key"])[-12:]), int(key["version"]))
-                for key in self._keys_with_prefix(f"{self._prefix}{client}/")
-            ]
-            for _, number, copies in sorted(writes):
-                yield from [(client, number)] * copies
+        keys = self._keys_with_prefix(f"{self._prefix}writes/")
+        for key in sorted(keys, key=lambda key: int(key["create_revision"])):
+            yield from [int(b64decode(key["key"])[-12:])] * int(key["version"])
 
     def _keys_with_prefix(self, prefix: str) -> Iterator[dict[str, str]]:
         """Yield all keys with the prefix, as of a single revision."""
@@ -137,10 +127,6 @@ class EtcdConnection(Connection):
 
     def _register_key(self, number: int) -> str:
         return _base64(f"{self._prefix}registers/{number}")
-
-    def interrupt(self) -> None:
-        if self._http.sock is not None:
-            shutdown_socket(self._http.sock.fileno())
 
     def close(self) -> None:
         self._http.close()

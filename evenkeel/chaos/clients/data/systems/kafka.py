@@ -1,4 +1,4 @@
-"""The data check for Kafka: one topic, with a partition for each client and a message for each write.
+"""The adapter for Kafka: one topic, with a partition for each writer and a message for each write.
 
 By default all in-sync replicas must acknowledge a message; `kafka://HOST,HOST?acks=1` changes that. The query may
 contain any librdkafka option, such as `ssl.ca.location`. `replicas` is the topic's replication factor, and options that
@@ -11,7 +11,12 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from evenkeel.chaos.clients.data.system import Connection, RefusedWriteError, System
+from evenkeel.chaos.clients.data.system import (
+    TIMEOUT_S,
+    WRITERS,
+    RefusedWriteError,
+    System,
+)
 
 TOPIC_OPTION_PREFIX = "topic."
 BROKER_DEFAULT = -1
@@ -24,10 +29,12 @@ class Kafka(System):
     extra = "kafka"
     advice = "send with acks=all to topics with three replicas and min.insync.replicas=2"
 
-    def __init__(self, url: str, run: str, clients: int, timeout_s: float) -> None:
-        super().__init__(url, run, clients, timeout_s)
-        import confluent_kafka  # noqa: F401 - reports a missing library before any request
+    def __init__(self, url: str, run: str) -> None:
+        super().__init__(url, run)
+        import confluent_kafka.admin
 
+        self._library: Any = confluent_kafka
+        self._name = f"evenkeel.{run}"
         options = self.query
         self.replicas = int(options.pop("replicas", BROKER_DEFAULT))
         self.acks = options.pop("acks", "all")
@@ -38,46 +45,30 @@ class Kafka(System):
         }
         self.options: dict[str, Any] = {
             "bootstrap.servers": ",".join(self.hosts),
-            "socket.timeout.ms": round(timeout_s * 1000),
+            "socket.timeout.ms": round(TIMEOUT_S * 1000),
             "log_level": 2,  # outages are recorded in the history, not logged
         }
         if self.user:
             self.options |= {"sasl.username": self.user, "sasl.password": self.password}
             self.options |= {"security.protocol": "SASL_SSL", "sasl.mechanisms": "PLAIN"}
         self.options |= options
-
-    def connect(self) -> KafkaConnection:
-        return KafkaConnection(self)
-
-
-class KafkaConnection(Connection):
-    """A Kafka producer for the run's topic."""
-
-    def __init__(self, system: Kafka) -> None:
-        import confluent_kafka
-        from confluent_kafka import admin
-
-        self._library = confluent_kafka
-        self._system = system
-        self._admin: Any = admin
-        self._name = f"evenkeel.{system.run}"
         self._refusal_codes = {
             confluent_kafka.KafkaError.NOT_ENOUGH_REPLICAS,  # checked before the message is stored
             confluent_kafka.KafkaError.TOPIC_AUTHORIZATION_FAILED,
         }
+
+    def connect(self) -> None:
         producer_options = {
-            "acks": system.acks,
+            "acks": self.acks,
             "retries": 0,  # a retry could store a message twice
             "linger.ms": 0,
-            "message.timeout.ms": round(system.timeout_s * 900),
+            "message.timeout.ms": round(TIMEOUT_S * 900),
         }
-        self._producer: Any = confluent_kafka.Producer(system.options | producer_options)
-        self._cluster_id = self._producer.list_topics(timeout=system.timeout_s).cluster_id
+        self._producer: Any = self._library.Producer(self.options | producer_options)
+        self._cluster_id = self._producer.list_topics(timeout=TIMEOUT_S).cluster_id
 
     def prepare(self) -> None:
-        topic = self._admin.NewTopic(
-            self._name, self._system.clients + 1, self._system.replicas, config=self._system.topic
-        )
+        topic = self._library.admin.NewTopic(self._name, WRITERS, self.replicas, config=self.topic)
         self._administer("create_topics", topic)
 
     def remove(self) -> None:
@@ -89,18 +80,18 @@ class KafkaConnection(Connection):
 
     def _administer(self, method: str, topic: Any) -> None:
         """Call a method of the admin client for the topic, and wait for the controller's response."""
-        client = self._admin.AdminClient(self._system.options)  # must stay alive until the response arrives
-        getattr(client, method)([topic])[self._name].result(self._system.timeout_s)
+        client = self._library.admin.AdminClient(self.options)  # must stay alive until the response arrives
+        getattr(client, method)([topic])[self._name].result(TIMEOUT_S)
 
-    def write(self, client: int, number: int) -> None:
+    def write(self, number: int) -> None:
         reports: list[Any] = []
         self._producer.produce(
-            self._name, str(number), partition=client, on_delivery=lambda error, _: reports.append(error)
+            self._name, str(number), partition=number % WRITERS, on_delivery=lambda error, _: reports.append(error)
         )
-        deadline = time.monotonic() + self._system.timeout_s
+        deadline = time.monotonic() + TIMEOUT_S
         while not reports:
             if time.monotonic() > deadline:
-                raise TimeoutError(f"Kafka sent no response within {self._system.timeout_s:g} s")
+                raise TimeoutError(f"Kafka sent no response within {TIMEOUT_S:g} s")
             self._producer.poll(0.1)
         if reports[0] is not None:
             error = self._library.KafkaException(reports[0])
@@ -108,26 +99,26 @@ class KafkaConnection(Connection):
                 raise RefusedWriteError(str(error)) from error
             raise error
 
-    def stored_writes(self) -> Iterator[tuple[int, int]]:
+    def stored_writes(self) -> Iterator[int]:
         consumer_options = {"group.id": self._name, "enable.auto.commit": False, "auto.offset.reset": "error"}
-        consumer = self._library.Consumer(self._system.options | consumer_options)
+        consumer = self._library.Consumer(self.options | consumer_options)
         try:
-            for client in range(self._system.clients + 1):
-                yield from ((client, number) for number in self._read_partition(consumer, client))
+            for partition in range(WRITERS):
+                yield from self._read_partition(consumer, partition)
         finally:
             consumer.close()
 
     def _read_partition(self, consumer: Any, number: int) -> Iterator[int]:
         partition = self._library.TopicPartition(self._name, number)
-        low_offset, high_offset = consumer.get_watermark_offsets(partition, self._system.timeout_s)
+        low_offset, high_offset = consumer.get_watermark_offsets(partition, TIMEOUT_S)
         if low_offset == high_offset:
             return
         consumer.assign([self._library.TopicPartition(self._name, number, low_offset)])
         offset = -1
         while offset < high_offset - 1:
-            message = consumer.poll(self._system.timeout_s)
+            message = consumer.poll(TIMEOUT_S)
             if message is None:
-                raise TimeoutError(f"Kafka delivered no message within {self._system.timeout_s:g} s")
+                raise TimeoutError(f"Kafka delivered no message within {TIMEOUT_S:g} s")
             if message.error():
                 raise self._library.KafkaException(message.error())
             offset = message.offset()
@@ -139,3 +130,4 @@ class KafkaConnection(Connection):
     def close(self) -> None:
         self._producer.purge()
         self._producer.flush(0)
+        self._producer = None  # ends its threads and connections

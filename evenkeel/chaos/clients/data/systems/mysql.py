@@ -1,4 +1,4 @@
-"""The data check for MySQL and MariaDB: each write is one row in a table created for the run.
+"""The adapter for MySQL and MariaDB: each write is one row in a table created for the run.
 
 With several hosts, the first writable one is used: `mysql://USER:PASSWORD@HOST,HOST/DATABASE`. With `?ca=FILE` the
 connection is encrypted, and the server's certificate must be signed by that CA.
@@ -10,12 +10,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from evenkeel.chaos.clients.data.system import (
-    Connection,
+    TIMEOUT_S,
     DataError,
     RefusedWriteError,
     System,
     connect_first,
-    shutdown_socket,
 )
 
 PORT = 3306
@@ -35,15 +34,17 @@ class MySQL(System):
         "replicate semi-synchronously, with a timeout that outlasts any failover, or use Galera or group replication"
     )
 
-    def __init__(self, url: str, run: str, clients: int, timeout_s: float) -> None:
-        super().__init__(url, run, clients, timeout_s)
-        import pymysql  # noqa: F401 - reports a missing library before any request
+    def __init__(self, url: str, run: str) -> None:
+        super().__init__(url, run)
+        import pymysql
 
+        self._library: Any = pymysql
+        self._name = f"evenkeel_{run}"
         self.options: dict[str, Any] = {
             "user": self.user or None,
             "password": self.password,
             "database": self.path,
-            **dict.fromkeys(("connect_timeout", "read_timeout", "write_timeout"), timeout_s),
+            **dict.fromkeys(("connect_timeout", "read_timeout", "write_timeout"), TIMEOUT_S),
             "autocommit": True,
         }
         if not self.path:
@@ -54,20 +55,11 @@ class MySQL(System):
         if "ca" in self.query:
             self.options["ssl_ca"] = self.query["ca"]
 
-    def connect(self) -> MySQLConnection:
-        return connect_first(self.endpoints(PORT), lambda server: MySQLConnection(self, *server))
+    def connect(self) -> None:
+        connect_first(self.endpoints(PORT), self._connect)
 
-
-class MySQLConnection(Connection):
-    """A connection to a writable MySQL server, for the run's table."""
-
-    def __init__(self, system: MySQL, host: str, port: int) -> None:
-        import pymysql
-
-        self._server_error = pymysql.err.MySQLError
-        self._streaming_cursor = pymysql.cursors.SSCursor
-        self._name = f"evenkeel_{system.run}"
-        self._connection: Any = pymysql.connect(host=host, port=port, **system.options)
+    def _connect(self, host: str, port: int) -> None:
+        self._connection = self._library.connect(host=host, port=port, **self.options)
         if self._execute("SELECT @@global.read_only")[0][0]:
             self.close()
             raise ConnectionError(READ_ONLY_MESSAGE)
@@ -77,7 +69,7 @@ class MySQLConnection(Connection):
         with self._connection.cursor() as cursor:
             try:
                 cursor.execute(statement, values)
-            except self._server_error as error:
+            except self._library.MySQLError as error:
                 code = error.args[0] if error.args else 0
                 if 1000 <= code < 2000 and code not in IN_DOUBT_CODES:  # codes from 2000 are client errors
                     raise RefusedWriteError(str(error)) from error
@@ -86,17 +78,16 @@ class MySQLConnection(Connection):
 
     def prepare(self) -> None:
         self._execute(
-            f"CREATE TABLE {self._name} (id BIGINT AUTO_INCREMENT PRIMARY KEY, client BIGINT NOT NULL, "
-            "number BIGINT NOT NULL) ENGINE = InnoDB"
+            f"CREATE TABLE {self._name} (id BIGINT AUTO_INCREMENT PRIMARY KEY, number BIGINT NOT NULL) ENGINE = InnoDB"
         )
 
-    def write(self, client: int, number: int) -> None:
-        self._execute(f"INSERT INTO {self._name} (client, number) VALUES (%s, %s)", client, number)
+    def write(self, number: int) -> None:
+        self._execute(f"INSERT INTO {self._name} (number) VALUES (%s)", number)
 
-    def stored_writes(self) -> Iterator[tuple[int, int]]:
-        with self._connection.cursor(self._streaming_cursor) as rows:
-            rows.execute(f"SELECT client, number FROM {self._name} ORDER BY client, id")
-            yield from rows
+    def stored_writes(self) -> Iterator[int]:
+        with self._connection.cursor(self._library.cursors.SSCursor) as rows:
+            rows.execute(f"SELECT number FROM {self._name} ORDER BY id")
+            yield from (number for (number,) in rows)
 
     def remove(self) -> None:
         self._execute(f"DROP TABLE IF EXISTS {self._name}")
@@ -106,10 +97,6 @@ class MySQLConnection(Connection):
         galera = self._execute("SHOW GLOBAL STATUS LIKE 'wsrep_cluster_state_uuid'")
         group = self._execute("SHOW GLOBAL VARIABLES LIKE 'group_replication_group_name'")
         return next((str(value) for _, value in (*galera, *group) if value), "")
-
-    def interrupt(self) -> None:
-        if self._connection.open:
-            shutdown_socket(self._connection._sock.fileno())
 
     def close(self) -> None:
         self._connection.close()

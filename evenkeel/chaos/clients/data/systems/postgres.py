@@ -1,4 +1,4 @@
-"""The data check for PostgreSQL: each write is one row in a table created for the run.
+"""The adapter for PostgreSQL: each write is one row in a table created for the run.
 
 The URL may contain anything that libpq accepts, such as several hosts or `options=-csynchronous_commit=remote_apply`.
 Passwords are also read from ~/.pgpass and $PGPASSWORD.
@@ -6,12 +6,24 @@ Passwords are also read from ~/.pgpass and $PGPASSWORD.
 
 from __future__ import annotations
 
+import os
+import socket
+import threading
 from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from typing import Any
 
-from evenkeel.chaos.clients.data.system import Connection, RefusedWriteError, System, shutdown_socket
+from evenkeel.chaos.clients.data.system import (
+    BULK_TIMEOUT_S,
+    SETUP_TIMEOUT_S,
+    TIMEOUT_S,
+    RefusedWriteError,
+    System,
+)
 
 WRITABLE_SESSION_ATTRS = "read-write"  # selects the primary among several hosts, unless the URL overrides it
+IN_DOUBT_SQLSTATES = ("08", "57P", "40003", "XX")
+"""SQLSTATE prefixes after which a statement may have been committed, such as a lost connection or a shutdown."""
 
 
 class Postgres(System):
@@ -22,61 +34,69 @@ class Postgres(System):
     advice = "name a standby in synchronous_standby_names and leave synchronous_commit on"
     registers = True
 
-    def __init__(self, url: str, run: str, clients: int, timeout_s: float) -> None:
-        super().__init__(url, run, clients, timeout_s)
-        from psycopg.conninfo import conninfo_to_dict
+    def __init__(self, url: str, run: str) -> None:
+        super().__init__(url, run)
+        import psycopg.conninfo
 
-        self.parameters: dict[str, Any] = {"target_session_attrs": WRITABLE_SESSION_ATTRS, **conninfo_to_dict(url)}
-        self.parameters.setdefault("connect_timeout", max(2, round(timeout_s)))
+        self._library = psycopg
+        self.name = f"evenkeel_{run}"
+        self.parameters: dict[str, Any] = {
+            "target_session_attrs": WRITABLE_SESSION_ATTRS,
+            **psycopg.conninfo.conninfo_to_dict(url),
+        }
+        self.parameters.setdefault("connect_timeout", round(TIMEOUT_S))
 
-    def connect(self) -> PostgresConnection:
-        return PostgresConnection(self)
-
-
-class PostgresConnection(Connection):
-    """A connection to PostgreSQL, for the run's tables."""
-
-    def __init__(self, system: Postgres) -> None:
-        import psycopg
-
-        self.name = f"evenkeel_{system.run}"
-        self._errors = psycopg.Error
+    def connect(self) -> None:
         # No prepared statements: a pooler may send each statement to another session.
-        self._connection = psycopg.connect(autocommit=True, prepare_threshold=None, **system.parameters)
-        self._descriptor = self._connection.fileno()
+        self._connection = self._library.connect(autocommit=True, prepare_threshold=None, **self.parameters)
+        self._socket = socket.socket(fileno=os.dup(self._connection.fileno()))
 
-    def execute(self, statement: str, *values: int | None) -> list[tuple[int, ...]]:
+    @contextmanager
+    def _timeout(self, seconds: float) -> Iterator[None]:
+        """Break the connection if the block takes too long, because libpq would wait for a response forever."""
+        timer = threading.Timer(seconds, self._interrupt)
+        timer.daemon = True
+        timer.start()
+        try:
+            yield
+        finally:
+            timer.cancel()
+
+    def _interrupt(self) -> None:
+        with suppress(OSError):
+            self._socket.shutdown(socket.SHUT_RDWR)
+
+    def execute(self, statement: str, *values: int | None, timeout_s: float = TIMEOUT_S) -> list[tuple[int, ...]]:
         """Execute a statement in its own transaction, and return its rows, or else its row count.
 
         Raises:
             RefusedWriteError: The server reported an error that means that the statement was rolled back.
         """
         try:
-            cursor = self._connection.execute(statement.encode(), values)
+            with self._timeout(timeout_s):
+                cursor = self._connection.execute(statement.encode(), values)
             return cursor.fetchall() if cursor.description else [(cursor.rowcount,)]
-        except self._errors as error:
+        except self._library.Error as error:
             if error.sqlstate and not error.sqlstate.startswith(IN_DOUBT_SQLSTATES):
                 raise RefusedWriteError(str(error)) from error
             raise
 
     def prepare(self) -> None:
-        self.execute(
-            f"CREATE TABLE {self.name} "
-            "(id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, client bigint NOT NULL, number bigint NOT NULL)"
-        )
-        self.execute(f"CREATE TABLE {self.name}_registers (register bigint PRIMARY KEY, value bigint NOT NULL)")
+        for table in (
+            f"{self.name} (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, number bigint NOT NULL)",
+            f"{self.name}_registers (register bigint PRIMARY KEY, value bigint NOT NULL)",
+        ):
+            self.execute(f"CREATE TABLE {table}", timeout_s=SETUP_TIMEOUT_S)
 
     def remove(self) -> None:
-        self.execute(f"DROP TABLE IF EXISTS {self.name}, {self.name}_registers")
+        self.execute(f"DROP TABLE IF EXISTS {self.name}, {self.name}_registers", timeout_s=BULK_TIMEOUT_S)
 
-    def write(self, client: int, number: int) -> None:
-        self.execute(f"INSERT INTO {self.name} (client, number) VALUES (%s, %s)", client, number)
+    def write(self, number: int) -> None:
+        self.execute(f"INSERT INTO {self.name} (number) VALUES (%s)", number)
 
-    def stored_writes(self) -> Iterator[tuple[int, int]]:
-        statement = f"COPY (SELECT client, number FROM {self.name} ORDER BY client, id) TO STDOUT"
-        with self._connection.cursor().copy(statement.encode()) as rows:
-            rows.set_types(["int8", "int8"])
-            yield from rows.rows()
+    def stored_writes(self) -> Iterator[int]:
+        rows = self.execute(f"SELECT number FROM {self.name} ORDER BY id", timeout_s=BULK_TIMEOUT_S)
+        return (number for (number,) in rows)
 
     def identity(self) -> str:
         """Return the cluster's system identifier, which a standby shares with its primary."""
@@ -97,12 +117,6 @@ class PostgresConnection(Connection):
         statement = f"UPDATE {self.name}_registers SET value = %s WHERE register = %s AND value = %s"
         return self.execute(statement, value, register, expected)[0][0] == 1
 
-    def interrupt(self) -> None:
-        shutdown_socket(self._descriptor)
-
     def close(self) -> None:
+        self._socket.close()
         self._connection.close()
-
-
-IN_DOUBT_SQLSTATES = ("08", "57P", "40003", "XX")
-"""SQLSTATE prefixes after which a statement may have been committed, such as a lost connection or a shutdown."""

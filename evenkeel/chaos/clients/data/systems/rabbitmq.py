@@ -1,4 +1,4 @@
-"""The data check for RabbitMQ: each write is a persistent message in one queue, with publisher confirms.
+"""The adapter for RabbitMQ: each write is a persistent message in one queue, with publisher confirms.
 
 The queue is a quorum queue. To see what weaker settings lose, `?queue=classic` uses a classic queue and
 `?persistent=no` sends transient messages. With several hosts, the first reachable one is used:
@@ -12,9 +12,16 @@ from collections import deque
 from collections.abc import Iterator
 from typing import Any
 
-from evenkeel.chaos.clients.data.system import Connection, DataError, RefusedWriteError, System, connect_first
+from evenkeel.chaos.clients.data.system import (
+    TIMEOUT_S,
+    DataError,
+    RefusedWriteError,
+    System,
+    connect_first,
+)
 
 PORTS = {"amqp": 5672, "amqps": 5671}
+DELIVERY_LIMIT = 1_000_000  # each read-back is a delivery, and RabbitMQ 4 drops a message after 20 by default
 PREFETCH_COUNT = 60_000
 """The prefetch count of one consumer. Without one, a quorum queue stops at 2,000 messages; the maximum is 65,535."""
 
@@ -26,10 +33,13 @@ class RabbitMQ(System):
     extra = "rabbitmq"
     advice = "use quorum queues on three nodes, persistent messages and publisher confirms"
 
-    def __init__(self, url: str, run: str, clients: int, timeout_s: float) -> None:
-        super().__init__(url, run, clients, timeout_s)
-        import amqp  # noqa: F401 - reports a missing library before any request
+    def __init__(self, url: str, run: str) -> None:
+        super().__init__(url, run)
+        import amqp
 
+        self._library: Any = amqp
+        self._name = f"evenkeel.{run}"
+        self._last_written: int | None = None
         self.queue_type = self.query.get("queue", "quorum")
         self.persistent = self.query.get("persistent", "yes") != "no"
         if self.queue_type not in ("quorum", "classic"):
@@ -39,73 +49,56 @@ class RabbitMQ(System):
             "password": self.password or "guest",
             "virtual_host": self.path or "/",
             "ssl": self.scheme == "amqps",
-            **dict.fromkeys(("connect_timeout", "read_timeout", "write_timeout"), timeout_s),
+            **dict.fromkeys(("connect_timeout", "read_timeout", "write_timeout"), TIMEOUT_S),
         }
 
-    def connect(self) -> RabbitMQConnection:
-        return connect_first(self.endpoints(PORTS[self.scheme]), lambda broker: RabbitMQConnection(self, *broker))
+    def connect(self) -> None:
+        connect_first(self.endpoints(PORTS[self.scheme]), self._connect)
 
-
-class RabbitMQConnection(Connection):
-    """An AMQP connection with one channel, for the run's queue."""
-
-    def __init__(self, system: RabbitMQ, host: str, port: int) -> None:
-        import amqp
-
-        self._message = amqp.Message
-        self._channel_error = amqp.ChannelError
-        self._queue_type = system.queue_type
-        self._delivery_mode = 2 if system.persistent else 1
-        self._timeout_s = system.timeout_s
-        self._connection: Any = amqp.Connection(f"{host}:{port}", **system.options)
+    def _connect(self, host: str, port: int) -> None:
+        self._connection = self._library.Connection(f"{host}:{port}", **self.options)
         try:
             self._connection.connect()
             self._channel = self._connection.channel()
         except Exception:
             self._connection.collect()
             raise
-        self._name = f"evenkeel.{system.run}"
-        self._last_body = b""
 
     def prepare(self) -> None:
-        arguments = {"x-queue-type": self._queue_type}
+        arguments: dict[str, object] = {"x-queue-type": self.queue_type}
+        if self.queue_type == "quorum":
+            arguments["x-delivery-limit"] = DELIVERY_LIMIT
         self._channel.queue_declare(self._name, durable=True, auto_delete=False, arguments=arguments)
 
-    def write(self, client: int, number: int) -> None:
-        self._last_body = f"{client} {number}".encode()
-        message = self._message(self._last_body, delivery_mode=self._delivery_mode)
+    def write(self, number: int) -> None:
+        self._last_written = number
+        message = self._library.Message(str(number).encode(), delivery_mode=2 if self.persistent else 1)
         try:
             self._channel.basic_publish_confirm(
                 message,
                 routing_key=self._name,
                 mandatory=True,  # an unroutable message is returned, not dropped
-                timeout=self._timeout_s,
-                confirm_timeout=self._timeout_s,
+                timeout=TIMEOUT_S,
+                confirm_timeout=TIMEOUT_S,
             )
-        except self._channel_error as error:  # the broker returned the message
+        except self._library.ChannelError as error:  # the broker returned the message
             raise RefusedWriteError(str(error)) from error
 
-    def stored_writes(self) -> Iterator[tuple[int, int]]:
+    def stored_writes(self) -> Iterator[int]:
         """Yield the messages up to this connection's last write, because a queue does not report its end.
 
         The messages are not acknowledged, so they return to the queue when the connection closes.
         """
-        received: deque[bytes] = deque()
-
-        def receive(message: Any) -> None:
-            body = message.body
-            received.append(body if isinstance(body, bytes) else body.encode())
-
+        received: deque[Any] = deque()
         self._channel.basic_qos(0, PREFETCH_COUNT, a_global=False)
         for count in itertools.count():
             if count % PREFETCH_COUNT == 0:  # the previous consumer is full, so the order is kept
-                self._channel.basic_consume(self._name, callback=receive)
+                self._channel.basic_consume(self._name, callback=received.append)
             while not received:
-                self._connection.drain_events(timeout=self._timeout_s)
-            body = received.popleft()
-            client, _, number = body.partition(b" ")
-            yield int(client), int(number)
-            if body == self._last_body:
+                self._connection.drain_events(timeout=TIMEOUT_S)
+            number = int(received.popleft().body)
+            yield number
+            if number == self._last_written:
                 return
 
     def remove(self) -> None:

@@ -1,4 +1,4 @@
-"""The data check for Redis: each client appends its writes to its own list.
+"""The adapter for Redis: each write is appended to one list.
 
 With `?wait=N`, a write is acknowledged only when WAIT reports that N replicas have it.
 `redis+sentinel://HOST:26379,HOST:26379/SERVICE/0` asks the sentinels for the primary. The URL's user and password are
@@ -11,8 +11,14 @@ from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlencode, urlsplit
 
-from evenkeel.chaos.clients.data.system import Connection, DataError, RefusedWriteError, System
+from evenkeel.chaos.clients.data.system import (
+    TIMEOUT_S,
+    DataError,
+    RefusedWriteError,
+    System,
+)
 
+WAIT_TIMEOUT_MS = round(TIMEOUT_S * 900)
 PAGE_SIZE = 10_000
 SENTINEL_SCHEME = "redis+sentinel"
 
@@ -24,13 +30,15 @@ class Redis(System):
     extra = "redis"
     advice = "set min-replicas-to-write and appendfsync always, and let clients WAIT for a replica (?wait=1 in the URL)"
 
-    def __init__(self, url: str, run: str, clients: int, timeout_s: float) -> None:
-        super().__init__(url, run, clients, timeout_s)
+    def __init__(self, url: str, run: str) -> None:
+        super().__init__(url, run)
         import redis
         from redis.backoff import NoBackoff
         from redis.retry import Retry
 
-        timeouts = {"socket_timeout": timeout_s, "socket_connect_timeout": timeout_s}
+        self._library: Any = redis
+        self._key = f"evenkeel:{run}"
+        timeouts = {"socket_timeout": TIMEOUT_S, "socket_connect_timeout": TIMEOUT_S}
         # By default the library retries after an error, which could store a write twice.
         self._options: dict[str, Any] = {**timeouts, "retry": Retry(NoBackoff(), 0)}
         self._sentinels: Any = None
@@ -49,60 +57,44 @@ class Redis(System):
         sentinel_auth = {"password": self.query["sentinel_password"]} if "sentinel_password" in self.query else {}
         self._sentinels = redis.Sentinel(self.endpoints(26379), sentinel_kwargs={**timeouts, **sentinel_auth})
 
-    def connect(self) -> RedisConnection:
-        import redis
-
+    def connect(self) -> None:
         if self._sentinels is None:
             # Bypass the pool, which counts every connection that it created and stops at a hundred.
-            return RedisConnection(self, self._pool.connection_class(**self._pool.connection_kwargs))
-        host, port = self._sentinels.discover_master(self._service)
-        connection: Any = redis.Connection
-        return RedisConnection(self, connection(host=host, port=port, **self._options))
-
-
-class RedisConnection(Connection):
-    """A connection to the Redis primary, for the run's lists."""
-
-    def __init__(self, system: Redis, connection: Any) -> None:
-        import redis
-
-        self._response_error = redis.ResponseError
-        self._connection = connection
+            self._connection: Any = self._pool.connection_class(**self._pool.connection_kwargs)
+        else:
+            host, port = self._sentinels.discover_master(self._service)
+            self._connection = self._library.Connection(host=host, port=port, **self._options)
         self._connection.connect()
-        self._replicas = system.replicas
-        self._wait_timeout_ms = round(system.timeout_s * 900)
-        self._list_keys = [f"evenkeel:{system.run}:{client}" for client in range(system.clients + 1)]
 
     def _command(self, *command: str | int) -> Any:
         self._connection.send_command(*command)
         return self._connection.read_response()
 
-    def write(self, client: int, number: int) -> None:
-        push = ("RPUSH", self._list_keys[client], number)
+    def write(self, number: int) -> None:
+        push = ("RPUSH", self._key, number)
         try:
-            if not self._replicas:
+            if not self.replicas:
                 self._command(*push)
                 return
-            wait = ("WAIT", self._replicas, self._wait_timeout_ms)
+            wait = ("WAIT", self.replicas, WAIT_TIMEOUT_MS)
             self._connection.send_packed_command(self._connection.pack_commands([push, wait]))
             self._connection.read_response()
-        except self._response_error as error:
+        except self._library.ResponseError as error:
             raise RefusedWriteError(str(error)) from error
-        if (replicated := self._connection.read_response()) < self._replicas:
+        if (replicated := self._connection.read_response()) < self.replicas:
             raise TimeoutError(
-                f"only {replicated} of {self._replicas} Redis replicas "
-                f"acknowledged the write within {self._wait_timeout_ms} ms"
+                f"only {replicated} of {self.replicas} Redis replicas "
+                f"acknowledged the write within {WAIT_TIMEOUT_MS} ms"
             )
 
-    def stored_writes(self) -> Iterator[tuple[int, int]]:
-        for client, name in enumerate(self._list_keys):
-            start = 0
-            while page := self._command("LRANGE", name, start, start + PAGE_SIZE - 1):
-                yield from ((client, int(number)) for number in page)
-                start += len(page)
+    def stored_writes(self) -> Iterator[int]:
+        start = 0
+        while page := self._command("LRANGE", self._key, start, start + PAGE_SIZE - 1):
+            yield from map(int, page)
+            start += len(page)
 
     def remove(self) -> None:
-        self._command("UNLINK", *self._list_keys)
+        self._command("UNLINK", self._key)
 
     def close(self) -> None:
         self._connection.disconnect()

@@ -1,4 +1,4 @@
-"""The data check for S3: each write is one object whose content is its key.
+"""The adapter for S3: each write is one object whose content is its key.
 
 The scheme `s3` uses the endpoint, region and credentials that boto3 finds, as the aws command does. `s3+http` and
 `s3+https` take them from the URL, for other object stores. Every object is read, because a listing only reflects the
@@ -8,11 +8,16 @@ store's index.
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from evenkeel.chaos.clients.data.system import Connection, DataError, RefusedWriteError, System
+from evenkeel.chaos.clients.data.system import (
+    TIMEOUT_S,
+    DataError,
+    RefusedWriteError,
+    System,
+)
 
 MAX_PARALLEL_REQUESTS = 16  # objects that are read or deleted in parallel
 RETRY_INTERVAL_S = 0.5
@@ -25,11 +30,14 @@ class S3(System):
     extra = "s3"
     advice = "keep each object on more than one disk and machine, by copies or erasure coding"
 
-    def __init__(self, url: str, run: str, clients: int, timeout_s: float) -> None:
-        super().__init__(url, run, clients, timeout_s)
+    def __init__(self, url: str, run: str) -> None:
+        super().__init__(url, run)
         import boto3
         from botocore.config import Config
+        from botocore.exceptions import ClientError, ConnectTimeoutError, EndpointConnectionError
 
+        self._client_error = ClientError
+        self._connect_errors = (ConnectTimeoutError, EndpointConnectionError)
         path = [*filter(None, self.path.split("/"))]
         endpoint_options = dict[str, str]()
         if protocol := self.scheme.partition("+")[2]:
@@ -38,7 +46,7 @@ class S3(System):
                     "invalid S3 URL: name key, host and bucket, "
                     f"as in {self.scheme}://KEY:SECRET@HOST:PORT/BUCKET/PREFIX"
                 )
-            self.bucket = path.pop(0)
+            self._bucket = path.pop(0)
             endpoint_options = {
                 "endpoint_url": f"{protocol}://{self.hosts[0]}",
                 "region_name": "us-east-1",  # only needed for the signature
@@ -46,45 +54,30 @@ class S3(System):
                 "aws_secret_access_key": self.password,
             }
         else:
-            self.bucket = self.hosts[0]
-            if not self.bucket or self.user or self.query:
+            self._bucket = self.hosts[0]
+            if not self._bucket or self.user or self.query:
                 raise DataError(
                     "invalid S3 URL: name a bucket, as in s3://bucket/prefix; "
                     "endpoint and credentials come from the AWS configuration"
                 )
-        self.prefix = "/".join([*path, f"evenkeel-{run}"])
+        self._prefix = "/".join([*path, f"evenkeel-{run}"])
         config = Config(
-            connect_timeout=timeout_s,
-            read_timeout=timeout_s,
+            connect_timeout=TIMEOUT_S,
+            read_timeout=TIMEOUT_S,
             retries={"total_max_attempts": 1},
             max_pool_connections=MAX_PARALLEL_REQUESTS,
         )
-        # The client is thread-safe and connects on demand.
-        self.client: Any = boto3.Session().client("s3", config=config, **endpoint_options)
+        self._client: Any = boto3.Session().client("s3", config=config, **endpoint_options)
 
-    def connect(self) -> S3Connection:
-        return S3Connection(self)
-
-
-class S3Connection(Connection):
-    """Access to the objects under the run's prefix, through the shared boto3 client."""
-
-    def __init__(self, system: S3) -> None:
-        from botocore.exceptions import ClientError, ConnectTimeoutError, EndpointConnectionError
-
-        self._client_error = ClientError
-        self._connect_errors = (ConnectTimeoutError, EndpointConnectionError)
-        self._system = system
-        self._client = system.client
-        self._bucket = system.bucket
-        self._prefix = system.prefix
+    def connect(self) -> None:
+        """Do nothing, because the client connects on demand."""
 
     def prepare(self) -> None:
         """Check that the bucket exists. There is nothing to create."""
         self._client.list_objects_v2(Bucket=self._bucket, Prefix=self._prefix, MaxKeys=1)
 
-    def write(self, client: int, number: int) -> None:
-        key = f"{self._prefix}/{client}/{number:012}"
+    def write(self, number: int) -> None:
+        key = f"{self._prefix}/{number:012}"
         try:
             self._client.put_object(Bucket=self._bucket, Key=key, Body=key.encode())
         except self._connect_errors as error:
@@ -94,21 +87,22 @@ class S3Connection(Connection):
                 raise RefusedWriteError(str(error)) from error
             raise
 
-    def stored_writes(self) -> Iterator[tuple[int, int]]:
+    def stored_writes(self) -> Iterator[int]:
         """Yield the writes in key order, the only order that S3 keeps. Failed reads are retried for one timeout."""
-        retry_deadline = time.monotonic() + self._system.timeout_s
+        retry_deadline = time.monotonic() + TIMEOUT_S
         with ThreadPoolExecutor(MAX_PARALLEL_REQUESTS) as pool:
-            for client in range(self._system.clients + 1):
-                for keys in self._list_keys(f"{self._prefix}/{client}/"):
-                    intact = dict(zip(keys, pool.map(self._is_intact, keys), strict=True))
-                    while None in intact.values() and time.monotonic() < retry_deadline:
-                        time.sleep(RETRY_INTERVAL_S)
-                        failed = [key for key, is_intact in intact.items() if is_intact is None]
-                        intact.update(zip(failed, pool.map(self._is_intact, failed), strict=True))
-                    yield from ((client, int(key[-12:])) for key in keys if intact[key])
+            for keys in self._list_keys():
+                intact = dict(zip(keys, pool.map(self._is_intact, keys), strict=True))
+                while None in intact.values() and time.monotonic() < retry_deadline:
+                    time.sleep(RETRY_INTERVAL_S)
+                    failed = [key for key, is_intact in intact.items() if is_intact is None]
+                    intact.update(zip(failed, pool.map(self._is_intact, failed), strict=True))
+                yield from (int(key[-12:]) for key in keys if intact[key])
 
-    def _list_keys(self, prefix: str) -> Iterator[list[str]]:
-        for page in self._client.get_paginator("list_objects_v2").paginate(Bucket=self._bucket, Prefix=prefix):
+    def _list_keys(self) -> Iterator[list[str]]:
+        for page in self._client.get_paginator("list_objects_v2").paginate(
+            Bucket=self._bucket, Prefix=f"{self._prefix}/"
+        ):
             yield [entry["Key"] for entry in page.get("Contents", ())]
 
     def _is_intact(self, key: str) -> bool | None:
@@ -120,16 +114,12 @@ class S3Connection(Connection):
         return content == key.encode()
 
     def remove(self) -> None:
-        def delete(keys: Iterable[str]) -> None:
-            for key in keys:
-                self._client.delete_object(Bucket=self._bucket, Key=key)
-
         with ThreadPoolExecutor(MAX_PARALLEL_REQUESTS) as pool:
-            for keys in self._list_keys(f"{self._prefix}/"):
-                list(pool.map(delete, (keys[worker::MAX_PARALLEL_REQUESTS] for worker in range(MAX_PARALLEL_REQUESTS))))
+            for keys in self._list_keys():
+                list(pool.map(lambda key: self._client.delete_object(Bucket=self._bucket, Key=key), keys))
 
     def close(self) -> None:
-        """Do nothing, because other connections share the client."""
+        self._client.close()
 
 
 def _status(error: Any) -> int:

@@ -1,8 +1,7 @@
-"""Tests of the URL of `--data`, and of the output and exit codes of `evenkeel report writes`."""
+"""Tests of the URL of `--data`."""
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 
 import pytest
@@ -11,33 +10,17 @@ from typer.testing import CliRunner, Result
 from evenkeel.chaos.clients.data import catalogue
 from evenkeel.chaos.clients.data.catalogue import find
 from evenkeel.chaos.clients.data.system import DataError, display_url
-from evenkeel.chaos.clients.data.writer import Writer
+from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.cli.main import build_app
-from tests.chaos.data.histories import acknowledged, history, stored
 
 pytestmark = pytest.mark.integration
 
 
-PASSED, FAILED, BAD_INPUT, UNKNOWN = 0, 1, 4, 5
+BAD_INPUT = 4
 
 
 def evenkeel(*arguments: str | Path) -> Result:
     return CliRunner().invoke(build_app([str(arguments[0])]), list(map(str, arguments)))
-
-
-def test_a_complete_history_passes(tmp_path: Path) -> None:
-    result = evenkeel("report", "writes", history(tmp_path, acknowledged(9), stored(range(9))), "-o", "json")
-    assert (result.exit_code, json.loads(result.stdout)["verdict"]) == (PASSED, "pass")
-
-
-def test_lost_write_is_reported_and_exits_with_1(tmp_path: Path) -> None:
-    result = evenkeel("report", "writes", history(tmp_path, acknowledged(9), stored(range(8))))
-    assert result.exit_code == FAILED
-    assert "1 acknowledged but lost, from" in result.output
-
-
-def test_unknown_verdict_exits_with_5(tmp_path: Path) -> None:
-    assert evenkeel("report", "writes", history(tmp_path, acknowledged(9))).exit_code == UNKNOWN
 
 
 @pytest.mark.parametrize(
@@ -48,10 +31,10 @@ def test_unknown_verdict_exits_with_5(tmp_path: Path) -> None:
         ("redis+sentinel://127.0.0.1", "name the service that the sentinels monitor"),
     ],
 )
-def test_unusable_url_gives_a_one_line_error(url: str, message: str, tmp_path: Path) -> None:
+def test_unusable_url_gives_a_one_line_error(url: str, message: str) -> None:
     pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
     with pytest.raises(DataError, match=message) as raised:
-        Writer(url, tmp_path).start()
+        DataWorkload(url, 1).start()
     assert len(str(raised.value).splitlines()) == 1
 
 

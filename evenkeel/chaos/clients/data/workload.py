@@ -1,0 +1,144 @@
+"""The clients of `--data`. Some write numbers as `chaos.writes` does, and others share registers."""
+
+from __future__ import annotations
+
+import random
+import time
+from functools import partial
+
+from msgspec.structs import replace
+
+from evenkeel.base.timing.waiting import attempts, run_concurrently
+from evenkeel.chaos.clients.data.catalogue import find
+from evenkeel.chaos.clients.data.store import DataStore, Session, call_within, new_session
+from evenkeel.chaos.clients.data.system import (
+    BULK_TIMEOUT_S,
+    TIMEOUT_S,
+    WRITERS,
+    DataError,
+    RefusedWriteError,
+    display_url,
+)
+from evenkeel.chaos.clients.functions.schedule import Schedule
+from evenkeel.chaos.history.writes import DataWrites, RegisterOperation
+
+CALL_TIMEOUT_S = 6 * TIMEOUT_S  # a call may try several hosts before it sends its request
+READABLE_WITHIN_S = 60.0  # after a fault
+MAX_STAGGER_S = 0.1
+REGISTER_CLIENTS = 3
+REGISTER_RATE = 10.0  # operations a second, of each client
+REGISTER_LIFETIME_S = 5.0  # the cost of checking a register grows with each operation on it
+OPERATION_WEIGHTS = {"read": 5, "write": 3, "swap": 2}
+
+
+class DataWorkload:
+    """Clients that together make `rate` writes a second to a new `DataStore`. Raises `DataError` for an invalid URL."""
+
+    def __init__(self, url: str, rate: float) -> None:
+        self._system = type(find(url))
+        self._address = display_url(url)
+        self._store = DataStore(url)
+        self._refused: list[int] = []
+        self._operations: dict[int, RegisterOperation] = {}
+        self._final_reads: list[RegisterOperation] = []
+        self._last_seen: dict[tuple[int, int], int | None] = {}  # by client and register
+        self._stored: list[int] | None = None
+        self._read_problem = "the experiment ended early"
+        self._started = time.monotonic()
+        self._schedules: list[Schedule] = []
+        for client in range(WRITERS):
+            write = partial(self._write, new_session(self._store), client)
+            self._schedules.append(Schedule(f"writer {client}", write, rate / WRITERS, CALL_TIMEOUT_S))
+        for client in range(REGISTER_CLIENTS if self._system.registers else 0):
+            operate = partial(self._operate, new_session(self._store), client)
+            self._schedules.append(Schedule(f"register client {client}", operate, REGISTER_RATE, CALL_TIMEOUT_S))
+
+    def start(self) -> None:
+        """Create the store, and start the clients. Raises `DataError` if the system accepts no write."""
+        self._store.__enter__()
+        for schedule in self._schedules:
+            schedule.start()
+            time.sleep(min(schedule.interval_s / WRITERS, MAX_STAGGER_S))  # a loss could fall between two bursts
+
+    def finish(self, within_s: float = READABLE_WITHIN_S) -> None:
+        """Wait for the last writes, try for `within_s` seconds to read all of them back, and delete the store."""
+        run_concurrently(Schedule.finish, self._schedules)
+        for _ in attempts(within_s, 1.0):
+            try:
+                self._stored = call_within(BULK_TIMEOUT_S, self._read_back)
+                break
+            except DataError as error:
+                self._read_problem = str(error)
+        self._store.__exit__(None)
+
+    def stop(self) -> None:
+        """End the writes now, and delete the store without a long wait. After `finish`, this does nothing."""
+        for schedule in self._schedules:
+            schedule.stop()
+        self._store.__exit__(InterruptedError)
+
+    def history(self) -> DataWrites:
+        """Return what was written and read back so far."""
+        clients = [schedule.history(self._started) for schedule in self._schedules]
+        return DataWrites(
+            address=self._address,
+            advice=self._system.advice,
+            writers=[client.calls for client in clients[:WRITERS]],
+            refused=self._refused[:],
+            stored=self._stored,
+            read_problem=self._read_problem if self._stored is None else "",
+            operations=[*self._operations.values(), *self._final_reads],
+            problems=[client.problem for client in clients if client.problem],
+        )
+
+    def _write(self, session: Session, client: int, index: int) -> None:
+        number = index * WRITERS + client
+        try:
+            with session.connected() as system:
+                system.write(number)
+        except RefusedWriteError:
+            self._refused.append(number)
+            raise
+
+    def _operate(self, session: Session, client: int, index: int) -> None:
+        """Perform a random operation on the current register, and record it if it has a result or a possible effect."""
+        number, register = index * REGISTER_CLIENTS + client, self._current_register()
+        [kind] = random.choices(tuple(OPERATION_WEIGHTS), tuple(OPERATION_WEIGHTS.values()))
+        expected = self._last_seen.get((client, register)) if kind == "swap" else None
+        if kind == "swap" and expected is None:
+            kind = "write"
+        operation = RegisterOperation(register, kind, number, expected, None, time.monotonic())
+        if kind != "read":
+            self._operations[number] = operation  # it is in doubt until there is a response
+        try:
+            operation = self._operations[number] = _perform(session, operation)
+        except RefusedWriteError:
+            self._operations.pop(number, None)
+            raise
+        if operation.done:
+            self._last_seen[client, register] = operation.value
+
+    def _current_register(self) -> int:
+        return int((time.monotonic() - self._started) / REGISTER_LIFETIME_S)
+
+    def _read_back(self) -> list[int]:
+        stored = self._store.read_back()
+        if self._system.registers:
+            session = new_session(self._store)
+            for register in range(self._current_register() + 1):
+                read = RegisterOperation(register, "read", None, None, None, time.monotonic())
+                self._final_reads.append(_perform(session, read))
+        return stored
+
+
+def _perform(session: Session, operation: RegisterOperation) -> RegisterOperation:
+    """Send an operation, and return it with its result."""
+    value, done = operation.value, True
+    with session.connected() as system:
+        if operation.kind == "read":
+            value = system.read(operation.register)
+        elif operation.kind == "write":
+            system.set(operation.register, value or 0)
+        else:
+            done = system.compare_and_swap(operation.register, operation.expected, value or 0)
+    return replace(operation, value=value, done=done, end=time.monotonic())
