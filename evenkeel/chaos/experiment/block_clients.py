@@ -145,7 +145,8 @@ class StopProbes(Probes):
 
     def history(self) -> History:
         self.run.samples_path.unlink(missing_ok=True)
-        return BlockClients.history(self)
+        history, writer = BlockClients.history(self), self.measurement.writer
+        return replace(history, data_writes=writer.history()) if writer and history.record.injected else history
 
 
 class ClusterProbes(Probes):

@@ -72,6 +72,8 @@ def collect(run: ExperimentRun, measurement: Measurement) -> History:
         probes=probes,
         locust=None if measurement.traffic is None else measurement.traffic.finish(),
         services=services.results(run, measurement),
+        api_writes=measurement.api_writes,
+        data_writes=None if measurement.writer is None else measurement.writer.history(),
     )
 
 
