@@ -25,6 +25,10 @@ class VerdictUnknown(Unreadable):
     """The control cannot reach a verdict. The message says why, and what would help."""
 
 
+class NotMeasuredError(Exception):
+    """An assertion needs a figure that is unknown. This ends the control, whose findings still count."""
+
+
 class Subject(Protocol):
     """Anything that a finding can be about, such as a Kubernetes object or a `Workload`."""
 
@@ -89,7 +93,8 @@ class Finding:
 class Expect:
     """Collects the findings of one control. A failed expectation does not stop it, so all objects are reported."""
 
-    def __init__(self) -> None:
+    def __init__(self, accept: Callable[[Finding], Waiver | None] = lambda _: None) -> None:
+        self._accept = accept
         self.findings: list[Finding] = []
         self.unknown_reasons: list[Reason] = []
         self.unknown_subjects: dict[Reason, str] = {}  # the reference of what each reason is about
@@ -181,6 +186,13 @@ class Expect:
         """Record a finding that `waiver` accepts."""
         self(subject, False, message)
         self.findings[-1].waiver = waiver
+
+    def is_accepted(self, subject: Subject | str) -> bool:
+        """Return whether the subject has findings, and waivers or the baseline accept all of them."""
+        findings = [finding for finding in self.findings if finding.object == _reference(subject)]
+        for finding in findings:
+            finding.waiver = finding.waiver or self._accept(finding)
+        return bool(findings) and all(finding.waiver for finding in findings)
 
     def at_least(
         self, subject: Subject | str, count: int, minimum: int, unit: str, *, path: str, value: Any = None

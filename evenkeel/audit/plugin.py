@@ -337,7 +337,11 @@ def cluster(pytestconfig: pytest.Config) -> Cluster:
 @control_fixture("function")
 def expect(request: pytest.FixtureRequest) -> Expect:
     """The collector for the findings of one control."""
-    collector = request.node.stash[EXPECT_KEY] = Expect()  # it may be requested while the control runs
+    collector = Expect()
+    if control := _item_control(request.node):
+        session = get_session(request.config)
+        collector = Expect(lambda finding: session.input.waivers.accept(control.id, finding, counts=True))
+    request.node.stash[EXPECT_KEY] = collector  # it may be requested while the control runs
     return collector
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import time
+import traceback
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -13,7 +14,7 @@ import pytest
 
 from evenkeel.audit.advice import ADVICE, FindingClassifier
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
-from evenkeel.audit.expect import Expect, Finding, NotApplicable
+from evenkeel.audit.expect import Expect, Finding, NotApplicable, NotMeasuredError
 from evenkeel.audit.part import Narrowing
 from evenkeel.audit.waivers import NO_WAIVERS, Waivers
 from evenkeel.base.confidentiality import redact
@@ -142,7 +143,9 @@ def compute_outcome(
             aborted.reason = "an object is nested too deeply to be checked"
             return aborted
         case AssertionError():
-            findings.append(Finding(control.title, "", None, error_text.partition("\n")[0] or "assertion failed"))
+            findings.append(Finding(control.title, "", None, error_text.partition("\n")[0] or _statement(error)))
+        case NotMeasuredError():
+            unknown_reasons = unknown_reasons or [Reason(ReasonCode.NONE, error_text)]
         case pytest.skip.Exception():
             unknown_reasons.append(Reason(ReasonCode.NONE, error_text))
         case _:
@@ -160,6 +163,9 @@ def compute_outcome(
     unread = snapshot.decode_problems() if snapshot is not None else []
     if outcome.open_findings:
         outcome.verdict = "fail"
+        if isinstance(error, AssertionError) and not error_text and len(outcome.open_findings) > 1:
+            # A bare assertion says less than the measurements that were reported before it.
+            outcome.findings = [finding for finding in findings if finding.object != control.title]
     elif unknown_reasons or unread:
         outcome.verdict = "unknown"
         unknown_reasons += [Reason(ReasonCode.UNREADABLE, redact.text(str(item))) for item in unread]
@@ -175,6 +181,12 @@ def compute_outcome(
         outcome.verdict = "not-applicable"
         outcome.reason = outcome.reason or NOT_APPLICABLE_REASON
     return outcome
+
+
+def _statement(error: AssertionError) -> str:
+    """Return the source of an assertion that has no message."""
+    frames = traceback.extract_tb(error.__traceback__)
+    return redact.text(f"`{frames[-1].line}` failed") if frames and frames[-1].line else "assertion failed"
 
 
 def _unread_source(finding: Finding, snapshot: Snapshot) -> str:

@@ -184,7 +184,7 @@ def judge(
     ] = None,
     output: Output = "text",
 ) -> None:
-    """Judge the faults of a saved run again, without a cluster.
+    """Judge the faults and load tests of a saved run again, without a cluster.
 
     The run's files stay as they are. Exit codes: 1 a fault fails, 4 a history is damaged, 5 a fault has no verdict.
     """
@@ -194,13 +194,14 @@ def judge(
     from evenkeel.base.result.services import best_by_name
     from evenkeel.chaos.experiment.conclusion.history_file import HistoryError
     from evenkeel.chaos.experiment.replay import replay
+    from evenkeel.chaos.load.replay import replay_loads
     from evenkeel.cli.chaos_text import verdict_text
     from evenkeel.report import services
 
     with exit_on_error(runs.NoRunError, HistoryError, ProfileError):
         file = runs.find_run_file(run)
         saved = runs.read_run(file)
-        results = list(replay(saved, file.parent, policy))
+        results = [*replay(saved, file.parent, policy), *replay_loads(saved, file.parent, policy)]
     text = "\n".join(map(verdict_text, results)) or "The run has no faults."
     print_result(results, wrap_to_terminal(text), json=output == "json")
     omission = services.exit_reason(best_by_name(service for result in results for service in result.services))

@@ -216,7 +216,8 @@ def sample_files(run: Run, directory: Path) -> list[str]:
     """
     existing = {file.name for file in directory.iterdir() if file.is_file() and not file.is_symlink()}
     samples = {target.samples for experiment in run.experiments for target in experiment.targets}
-    return sorted(existing & (samples | {experiment.history for experiment in run.experiments}))
+    histories = {experiment.history for experiment in run.experiments} | {load.history for load in run.loads}
+    return sorted(existing & (samples | histories))
 
 
 def find_previous_run(file: Path, run: Run) -> Run | None:

@@ -24,12 +24,14 @@ __all__ = [
     "Client",
     "Expect",
     "FaultBlock",
+    "Figure",
     "Figures",
     "InstantSample",
     "Journey",
     "LoadOutcome",
     "NotApplicable",
     "Outcome",
+    "Probes",
     "RequestStats",
     "Workload",
     "Workloads",
@@ -48,6 +50,8 @@ MODULES = {
     "eventually": "evenkeel.testing.waiting",
     "InstantSample": "evenkeel.kube.prometheus.client",
     "Outcome": "evenkeel.testing.outcome",
+    "Probes": "evenkeel.testing.outcome",
+    "Figure": "evenkeel.testing.figure",
     "RequestStats": "evenkeel.testing.outcome",
     "LoadOutcome": "evenkeel.testing.load_outcome",
     "control": "evenkeel.audit.control",
@@ -66,8 +70,9 @@ if TYPE_CHECKING:
     from evenkeel.testing.api import Chaos
     from evenkeel.testing.clients import Client, Figures, Journey, Writes
     from evenkeel.testing.fault_block import FaultBlock
+    from evenkeel.testing.figure import Figure
     from evenkeel.testing.load_outcome import LoadOutcome
-    from evenkeel.testing.outcome import Outcome, RequestStats
+    from evenkeel.testing.outcome import Outcome, Probes, RequestStats
     from evenkeel.testing.waiting import eventually
 else:
 

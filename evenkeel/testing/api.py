@@ -428,7 +428,7 @@ class Chaos:
         This is `assert_survives` for controls. The application's tier decides whether it must survive the fault. Each
         missed objective and failed check becomes a finding, and a fault without a verdict makes the control `unknown`;
         the control goes on in both cases. A fault that the cluster does not support ends it as not applicable. In any
-        other test, it is the same as `assert_survives`.
+        other test, it is the same as `assert_survives`. A failed `assert` ends a control, so measure all faults first.
 
         A fault that has no verdict because other work starved the machine is injected once more.
 

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import traceback
-from collections.abc import Iterable, Iterator, Set
-from contextlib import contextmanager
 
 import msgspec
 import pytest
@@ -24,26 +22,6 @@ from evenkeel.testing.running_test import Request
 def collector(request: Request) -> Expect | None:
     """Return what collects the findings of the running control, or None in any other test."""
     return request.getfixturevalue(full_name("expect")) if CONTROL_KEY in request.node.stash else None
-
-
-@contextmanager
-def expecting(of_control: Expect | None) -> Iterator[Expect]:
-    """Yield the collector of a control. Without one, a finding or a doubt within the statement fails the test."""
-    __tracebackhide__ = True
-    expect = of_control or Expect()
-    yield expect
-    if of_control is None and (expect.findings or expect.unknown_reasons):
-        findings = [f"{finding.object}: {finding.message}" for finding in expect.findings]
-        pytest.fail("\n".join([*findings, *map(str, expect.unknown_reasons)]))
-
-
-def expect_measured(of_control: Expect | None, subject: str, names: Iterable[str], measured: Set[str]) -> None:
-    """Doubt each of `names` that was not `measured`. `subject` comes before the name in the message."""
-    __tracebackhide__ = True
-    with expecting(of_control) as expect:
-        for name in names:
-            if name not in measured:
-                expect.uncertain(f"{subject} {name}", f"was not measured; these were: {', '.join(sorted(measured))}")
 
 
 def run_experiment(request: Request, name: str, target: str, settings: Settings) -> Experiment:

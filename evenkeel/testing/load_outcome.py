@@ -17,6 +17,7 @@ from evenkeel.chaos.load.evaluation import explain, result_text
 from evenkeel.chaos.load.scenario import PROBES_VARIANT
 from evenkeel.chaos.load.traffic import Rates
 from evenkeel.testing import controls
+from evenkeel.testing.figure import Figure, Named, Reading, not_measured
 from evenkeel.testing.running_test import Request
 
 LOAD_REPORT_PROPERTY = "evenkeel.load"
@@ -27,22 +28,66 @@ _SHARED_RESULTS = pytest.StashKey[dict[tuple[str, str, Rates | None], Load]]()
 class LoadOutcome:
     """A load test that is over. `load` is its entry of `loads[]` in run.json, and `figures` are those of this test.
 
-    Every figure with an objective counts, whether or not the test names it.
+    Every figure with an objective counts, whether or not the test asserts on it. The attributes below stand for the
+    figures whose names in the report and in the policy's `budgets` follow them.
     """
 
     load: Load = field(repr=False)
     figures: list[LoadMetric] = field(repr=False)
     _collector: Expect | None = field(default=None, repr=False)
 
-    def expect_within_objectives(self, *figures: str) -> None:
-        """Expect these figures to meet their objectives, by their names in run.json, such as `first-pod-ready`.
-
-        If one was not measured or has no objective, a control is `unknown`, and any other test fails.
-        """
+    def figure(self, name: str) -> Figure:
+        """Return a figure by its name in the report."""
         __tracebackhide__ = True
-        if self.load.verdict == Verdict.PASS:  # after a step has failed, the later ones have no figures
-            measured = {figure.name for figure in self.figures if figure.budget is not None}
-            controls.expect_measured(self._collector, f"Load test {self.load.name},", figures, measured)
+        subject = _subject(self.load, name)
+        figures = [figure for figure in self.figures if figure.name == name]
+        if self.load.verdict == Verdict.UNKNOWN or not figures:
+            not_measured(self._collector, subject)
+        readings = []
+        for figure in figures:
+            is_judged = figure.budget is not None or figure.verdict == Verdict.WAIVED
+            verdict = figure.verdict if is_judged else Verdict.NOT_APPLICABLE
+            readings.append(Reading(subject, verdict, explain(figure), figure.value))
+        return Figure(readings, self._collector, min if figures[0].at_least else max)
+
+    @property
+    def seen_by_prometheus(self) -> bool:
+        """Whether a Prometheus has the readiness of the pods."""
+        return any(figure.name.startswith("prometheus-") and figure.budget is not None for figure in self.figures)
+
+    failed_requests = Named(figure, "errors")
+    error_ratio = Named(figure, "error-ratio")
+    lost_requests = Named(figure, "lost")
+    time_to_scaling_decision = Named(figure, "decision")
+    time_to_first_new_pod = Named(figure, "first-pod-ready")
+    time_to_all_new_pods = Named(figure, "enough-pods")
+    time_to_normal_latency = Named(figure, "latency-back")
+    excess_pods = Named(figure, "overshoot")
+    wait_before_scaling_down = Named(figure, "window-kept")
+    time_to_scale_down = Named(figure, "shrunk")
+    changes_of_direction = Named(figure, "turns")
+    pods_added_in_prometheus = Named(figure, "prometheus-up")
+    pods_removed_in_prometheus = Named(figure, "prometheus-down")
+    throughput_before = Named(figure, "saturated")
+    throughput_gain = Named(figure, "throughput-gain")
+    most_ready_pods = Named(figure, "scaled-to")
+    time_to_first_response = Named(figure, "cold-start")
+    time_to_scale_to_zero = Named(figure, "back-to-zero")
+    nodes_added = Named(figure, "nodes-added")
+    time_to_run_pending_pod = Named(figure, "pod-ready")
+    fewest_ready_pods = Named(figure, "least-ready")
+    most_pods = Named(figure, "most-pods")
+    bad_pods_with_traffic = Named(figure, "kept-out")
+    refusal_p99 = Named(figure, "refusal")
+    core_p99 = Named(figure, "core")
+    failed_core_requests = Named(figure, "core-failed")
+    ready_pods_in_overload = Named(figure, "upstream-ready")
+    share_stopped_by_circuit_breaker = Named(figure, "broken-circuit")
+    duplicated_requests = Named(figure, "doubled")
+    abandoned_requests = Named(figure, "given-up")
+    neighbour_generations = Named(figure, "neighbour-versions")
+    neighbour_pods = Named(figure, "neighbour-pods")
+    failed_neighbour_requests = Named(figure, "neighbour-errors")
 
 
 def run(request: Request, name: str, variant: str, rates: Rates | None, settings: Settings) -> LoadOutcome:
@@ -72,10 +117,14 @@ def _evaluate(result: Load, figures: list[LoadMetric], expect: Expect) -> None:
     if result.verdict == Verdict.UNKNOWN:
         expect.unknown(f"{result.name}: {result.reason}", result.reason_code)
     for figure in figures:
-        subject = f"Load test {result.target if result.variant == PROBES_VARIANT else result.name}, {figure.name}"
+        subject = _subject(result, figure.name)
         if figure.budget is None:
             expect.note(explain(figure))
         elif figure.verdict == Verdict.UNKNOWN:
             expect.uncertain(subject, explain(figure))
         else:
             expect(subject, figure.verdict != Verdict.FAIL, explain(figure), value=figure.value)
+
+
+def _subject(result: Load, figure: str) -> str:
+    return f"Load test {result.target if result.variant == PROBES_VARIANT else result.name}, {figure}"

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Set
+import math
 from dataclasses import dataclass, field
 
 import pytest
 
 from evenkeel.audit.expect import Expect
-from evenkeel.base.result.model import RECOVERY_CHECK, Experiment, Verdict
-from evenkeel.chaos.checks.evaluation import outage_subject
+from evenkeel.base.result.model import RECOVERY_CHECK, Experiment, Target, Verdict
+from evenkeel.chaos.checks.evaluation import check_subject, outage_subject
 from evenkeel.chaos.clients.traffic.outages import KIND
 from evenkeel.chaos.result import explain
-from evenkeel.testing.controls import expect_measured, expecting
+from evenkeel.testing.figure import Figure, Named, Reading, is_accepted, not_measured
 
 
 @dataclass(frozen=True)
@@ -31,65 +31,131 @@ class RequestStats:
 
 
 @dataclass(frozen=True)
+class Probes:
+    """What Evenkeel's probes of one kind experienced, from all places and on all connections."""
+
+    _experiment: Experiment = field(repr=False)
+    _collector: Expect | None = field(repr=False)
+    _targets: list[Target] = field(repr=False)
+
+    def __str__(self) -> str:
+        return f"{self._experiment.name}: {'; '.join(map(explain, self._targets))}"
+
+    @property
+    def outage(self) -> Figure:
+        """An upper bound of the longest outage. Any is allowed if it is intended, or the tier need not survive."""
+        readings = []
+        for target in self._targets:
+            verdict = Verdict.PASS if target.budget_s is None else target.verdict
+            seconds = math.inf if target.cut_short else _max_outage_s(target)
+            readings.append(Reading(outage_subject(self._experiment, target), verdict, explain(target), seconds))
+        return Figure(readings, self._collector)
+
+    @property
+    def failed(self) -> int:
+        """The number of failed requests, apart from those of an outage that has no limit or is waived."""
+        __tracebackhide__ = True
+        result = self._experiment
+        failed = sum(
+            target.failed
+            for target in self._targets
+            if target.budget_s is not None and not is_accepted(self._collector, outage_subject(result, target))
+        )
+        if failed and (disturbance := result.starvation or result.interference):
+            not_measured(self._collector, str(self), disturbance)
+        return failed
+
+    def _figure(self, suffix: str) -> Figure:
+        return _of_checks(self._experiment, self._collector, [f"{target.name}-{suffix}" for target in self._targets])
+
+    def _passed(self, suffix: str) -> bool:
+        return self._figure(suffix).within_objective
+
+    time_to_return = Named(_figure, "return")
+    """From the rollback of a fault that stops these requests until they succeed again."""
+    all_refused = Named(_passed, "refused")
+    rarely_failed = Named(_passed, "failed-percent")
+    stayed_fast = Named(_passed, "p99")
+    avoided_failing_pod = Named(_passed, "taken-out")
+
+
+@dataclass(frozen=True)
 class Outcome:
     """The measurements of a fault that is over. `experiment` is its entry of `experiments[]` in run.json.
 
-    Every objective and check counts, whether or not the test names it. An expectation adds that what it names must have
-    been measured: otherwise a control is `unknown`, and any other test fails.
+    Every objective and check counts, whether or not the test asserts on it. What a test reads must have been measured,
+    as for a `Figure`. The attributes below stand for the probes and checks whose names in the report follow them.
     """
 
     experiment: Experiment = field(repr=False)
     _collector: Expect | None = field(default=None, repr=False)
 
-    def expect_outages_within_objectives(self, *probes: str) -> None:
-        """Expect no outage of these kinds of probe to be longer than the policy allows.
-
-        The kinds are `app` for every application of the fault, `api-read`, `api-write`, `dns`, and `traffic` for the
-        requests of a locustfile.
-        """
+    def probes(self, kind: str) -> Probes:
+        """Return the probes of one kind, such as `dns`, or `traffic` for the requests of a locustfile."""
         __tracebackhide__ = True
         result = self.experiment
-        with expecting(self._collector) as expect:
-            for app in result.unprobed if "app" in probes else ():
-                expect.uncertain(app, f"was not probed during {result.name}: give it a Service, or pass --app-url")
-        self._expect_measured("probe", probes, {"app", *(target.kind for target in result.targets)})
+        _require_verdict(result, self._collector)
+        if kind == "app" and result.unprobed:
+            reason = f"was not probed during {result.name}: give it a Service, or pass --app-url"
+            not_measured(self._collector, ", ".join(result.unprobed), reason)
+        targets = [target for target in result.targets if target.kind == kind]
+        if kind == "app" and not targets:  # a data store is probed in its own protocol
+            targets = [target for target in result.targets if target.application]
+        if not targets:
+            not_measured(self._collector, f"Experiment {result.name}, probe {kind}")
+        return Probes(result, self._collector, targets)
 
-    def expect_no_failed_requests(self) -> None:
-        """Expect every probe of the applications to succeed, unless their tier need not survive this fault."""
-        __tracebackhide__ = True
-        result = self.experiment
-        self.expect_outages_within_objectives("app")
-        limited = [target for target in result.targets if target.kind == "app" and target.budget_s is not None]
-        with expecting(self._collector) as expect:
-            for app in limited if result.verdict != Verdict.UNKNOWN else ():
-                if app.failed and (disturbance := result.starvation or result.interference):
-                    expect.uncertain(outage_subject(result, app), f"{disturbance}; {explain(app)}")
-                else:
-                    expect(outage_subject(result, app), app.failed == 0, explain(app))
+    def duration(self, check: str) -> Figure:
+        """Return the seconds that a step of the recovery took. A step without a time limit must only happen."""
+        return _of_checks(self.experiment, self._collector, [check])
 
-    def expect_passed(self, *checks: str) -> None:
-        """Expect these checks of the fault to pass, by their names in the report, such as `replacement-ready`."""
-        __tracebackhide__ = True
-        self._expect_measured("check", checks, self._counted_checks())
+    def passed(self, check: str) -> bool:
+        """Return whether all checks of this name passed."""
+        return _of_checks(self.experiment, self._collector, [check]).within_objective
 
-    def expect_recovery_in_prometheus(self) -> None:
-        """Expect the metrics to be back as before the fault.
-
-        If no Prometheus has them, a control says so in a note, since it must run on any cluster. Any other test fails.
-        """
-        __tracebackhide__ = True
-        if self._collector is None:
-            self.expect_passed(RECOVERY_CHECK)
-        elif RECOVERY_CHECK not in self._counted_checks():
+    @property
+    def seen_by_prometheus(self) -> bool:
+        """Whether a Prometheus has the metrics for `recovered_in_prometheus`. If not, a control's report says so."""
+        is_seen = any(check.name == RECOVERY_CHECK and check.affects_verdict for check in self.experiment.checks)
+        if not is_seen and self._collector is not None:
             self._collector.note("no Prometheus confirmed the recovery")
+        return is_seen
 
-    def _counted_checks(self) -> set[str]:
-        return {check.name for check in self.experiment.checks if check.affects_verdict}
+    app = Named(probes, "app")
+    api_reads = Named(probes, "api-read")
+    api_writes = Named(probes, "api-write")
+    pod_creations = Named(probes, "pod-create")
 
-    def _expect_measured(self, kind: str, names: Iterable[str], measured: Set[str]) -> None:
-        __tracebackhide__ = True
-        if self.experiment.verdict != Verdict.UNKNOWN:  # otherwise its reason says what is missing
-            expect_measured(self._collector, f"Experiment {self.experiment.name}, {kind}", names, measured)
+    time_to_replace_pods = Named(duration, "replacement-ready")
+    time_to_restart = Named(duration, "restart")
+    time_to_new_leader = Named(duration, "takeover")
+    time_to_rejoin = Named(duration, "members-return")
+    time_to_remove_surplus_pod = Named(duration, "surplus-gone")
+
+    recovered_in_prometheus = Named(passed, "prometheus-recovery")
+    kept_acknowledged_writes = Named(passed, "acknowledged-writes")
+    never_had_two_leaders = Named(passed, "single-leader")
+    kept_its_leader = Named(passed, "leader-stays")
+    updated_all_pods = Named(passed, "good-revision")
+    kept_surge_and_unavailable_limits = Named(passed, "rollout-bounds")
+    stopped_bad_revision = Named(passed, "bad-revision-stops")
+    sent_no_traffic_to_bad_revision = Named(passed, "bad-revision-unserved")
+    other_pods_stayed_ready = Named(passed, "others-untouched")
+    left_neighbours_unharmed = Named(passed, "neighbours-unharmed")
+    endpoints_followed_readiness = Named(passed, "endpoints")
+    reached_only_ready_pods = Named(passed, "only-ready-reached")
+    kept_its_replicas = Named(passed, "size-kept")
+    left_cluster_unchanged = Named(passed, "unnoticed")
+    lost_one_node_at_a_time = Named(passed, "one-at-a-time")
+    refused_without_hanging = Named(passed, "clean-refusal")
+    replaced_etcd_member = Named(passed, "member-replaced")
+    replaced_control_plane_node = Named(passed, "control-plane-replaced")
+    restored_etcd = Named(passed, "restored")
+    cleared_etcd_alarms = Named(passed, "alarms-off")
+    renewed_certificates = Named(passed, "renewed")
+    audit_found_etcd_alarm = Named(passed, "seen-by-SYS-11")
+    audit_found_expiring_certificate = Named(passed, "seen-by-SYS-17")
+    audit_found_risky_webhook = Named(passed, "foreseen-by-SYS-23")
 
     def request(self, name: str) -> RequestStats:
         """Return the statistics of a request by its method and name, such as "POST /checkout".
@@ -104,5 +170,25 @@ class Outcome:
         latency = target.latency.during
         if latency.p50_s is None or latency.p99_s is None:
             pytest.fail(f"no {name} succeeded during the fault, so its latency is unknown")
-        max_outage_s = round(max(target.affected_s, target.longest_outage_s + target.error_bar_s), 3)
-        return RequestStats(name, target.requests, target.failed, max_outage_s, latency.p50_s, latency.p99_s)
+        return RequestStats(name, target.requests, target.failed, _max_outage_s(target), latency.p50_s, latency.p99_s)
+
+
+def _max_outage_s(target: Target) -> float:
+    return round(max(target.affected_s, target.longest_outage_s + target.error_bar_s), 3)
+
+
+def _require_verdict(result: Experiment, collector: Expect | None) -> None:
+    if result.verdict == Verdict.UNKNOWN:
+        not_measured(collector, f"Experiment {result.name}", result.reason)
+
+
+def _of_checks(result: Experiment, collector: Expect | None, names: list[str]) -> Figure:
+    _require_verdict(result, collector)
+    readings = [
+        Reading(check_subject(result, check.name), check.verdict, check.message, check.seconds)
+        for check in result.checks
+        if check.name in names and check.affects_verdict
+    ]
+    if not readings:
+        not_measured(collector, check_subject(result, names[0]))
+    return Figure(readings, collector)

@@ -12,6 +12,7 @@ from itertools import pairwise
 from typing import Any
 
 from evenkeel import testing
+from evenkeel.testing.figure import Named
 from evenkeel.testing.marker import under_fault
 
 _INTRODUCTION = """# Python API
@@ -53,8 +54,12 @@ def _class(title: str, cls: type) -> Iterator[str]:
     attributes = []
     methods: list[str] = []
     for node, following in pairwise([*body, ast.Pass()]):
-        if isinstance(node, ast.AnnAssign) and not (name := ast.unparse(node.target)).startswith("_"):
-            text = ast.literal_eval(following.value) if isinstance(following, ast.Expr) else ""
+        text = ast.literal_eval(following.value) if isinstance(following, ast.Expr) else ""
+        if isinstance(node, ast.Assign):
+            name = ast.unparse(node.targets[0])
+            if isinstance(named := vars(cls).get(name), Named):
+                attributes.append(_attribute(name, _definition(named.method).returns, f"(`{named.name}`) {text}"))
+        elif isinstance(node, ast.AnnAssign) and not (name := ast.unparse(node.target)).startswith("_"):
             attributes.append(_attribute(name, node.annotation, text))
         elif isinstance(node, ast.FunctionDef) and node.returns and re.match("[a-z]|__call__", node.name):
             if any("property" in ast.unparse(decorator) for decorator in node.decorator_list):

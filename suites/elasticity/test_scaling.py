@@ -25,9 +25,14 @@ def test_service_scales_up_under_load(chaos: Chaos) -> None:
     the pods' readiness, it must show more Ready pods too.
     """
     surge = chaos.load_test("autoscaling", rates=(BASE_RATE, PEAK_RATE))
-    surge.expect_within_objectives("decision", "first-pod-ready", "enough-pods", "overshoot")  # the autoscaler
-    surge.expect_within_objectives("latency-back", "error-ratio")  # Locust's requests
-    # "prometheus-up" counts too, on a cluster whose Prometheus has the pods' readiness.
+    assert surge.time_to_scaling_decision.within_objective
+    assert surge.time_to_first_new_pod.within_objective
+    assert surge.time_to_all_new_pods.within_objective
+    assert surge.excess_pods.within_objective
+    assert surge.time_to_normal_latency.within_objective
+    assert surge.error_ratio.within_objective
+    if surge.seen_by_prometheus:
+        assert surge.pods_added_in_prometheus.within_objective
 
 
 @control(
@@ -45,9 +50,12 @@ def test_service_scales_down_after_load(chaos: Chaos) -> None:
     in between. No request may fail. If a Prometheus has the pods' readiness, it must show fewer Ready pods too.
     """
     surge = chaos.load_test("autoscaling", rates=(BASE_RATE, PEAK_RATE))
-    surge.expect_within_objectives("window-kept", "shrunk", "turns")  # the autoscaler
-    surge.expect_within_objectives("error-ratio")  # Locust's requests
-    # "prometheus-down" counts too, on a cluster whose Prometheus has the pods' readiness.
+    assert surge.wait_before_scaling_down.within_objective
+    assert surge.time_to_scale_down.within_objective
+    assert surge.changes_of_direction.within_objective
+    assert surge.error_ratio.within_objective
+    if surge.seen_by_prometheus:
+        assert surge.pods_removed_in_prometheus.within_objective
 
 
 @control(
@@ -67,13 +75,16 @@ def test_services_scale_on_memory_and_custom_metrics(chaos: Chaos, expect: Expec
     within 60 s by default, no request may fail, and only one pod may be left 60 s after the end.
     """
     memory = chaos.load_test("other-metrics", variant="memory")
-    memory.expect_within_objectives("first-pod-ready", "shrunk")
     try:
         external = chaos.load_test("other-metrics", variant="external")
     except NotApplicable as reason:
         expect.note(f"{reason}: Evenkeel's own metrics adapter served the external metric instead")
         external = chaos.load_test("other-metrics", variant="stand-in")
-    external.expect_within_objectives("first-pod-ready", "shrunk", "errors")
+    assert memory.time_to_first_new_pod.within_objective
+    assert memory.time_to_scale_down.within_objective
+    assert external.time_to_first_new_pod.within_objective
+    assert external.time_to_scale_down.within_objective
+    assert external.failed_requests.within_objective
 
 
 @control(
@@ -90,7 +101,8 @@ def test_doubling_the_pods_nearly_doubles_throughput(chaos: Chaos) -> None:
     must reach the policy's value for ELA-04 (`throughput-gain`, by default 1.6).
     """
     doubling = chaos.load_test("twice-the-pods")
-    doubling.expect_within_objectives("saturated", "throughput-gain")
+    assert doubling.throughput_before.within_objective
+    assert doubling.throughput_gain.within_objective
 
 
 @control(
@@ -107,7 +119,8 @@ def test_manual_scaling_loses_no_request(chaos: Chaos) -> None:
     each on a connection of its own. Errors must stay within the policy's limit for ELA-05, by default 0.
     """
     scaling = chaos.load_test("manual-scaling")
-    scaling.expect_within_objectives("scaled-to", "errors")
+    assert scaling.most_ready_pods.within_objective
+    assert scaling.failed_requests.within_objective
 
 
 @control(
@@ -126,7 +139,9 @@ def test_service_scales_from_zero_on_the_first_request(chaos: Chaos) -> None:
     back at zero within 60 s. The control is not applicable without KEDA, if it can't be installed for the run.
     """
     wake_up = chaos.load_test("scale-to-zero")
-    wake_up.expect_within_objectives("lost", "cold-start", "back-to-zero")
+    assert wake_up.lost_requests.within_objective
+    assert wake_up.time_to_first_response.within_objective
+    assert wake_up.time_to_scale_to_zero.within_objective
 
 
 @control(
@@ -144,7 +159,8 @@ def test_unschedulable_pods_trigger_a_new_node(chaos: Chaos) -> None:
     applicable without a known node autoscaler (Karpenter's API, cluster-autoscaler's status).
     """
     growth = chaos.load_test("node-scaling")
-    growth.expect_within_objectives("nodes-added", "pod-ready")
+    assert growth.nodes_added.within_objective
+    assert growth.time_to_run_pending_pod.within_objective
 
 
 @control(
@@ -162,11 +178,14 @@ def test_own_autoscalers_follow_the_load(chaos: Chaos, workloads: Workloads, exp
     first GET request of the policy's `probes`, more and more often until the CPU target is exceeded. The objectives are
     those of ELA-01 and ELA-02. The control applies only on a cluster that Evenkeel has created.
     """
+    surges = []
     for workload in (each for each in workloads.replicated_nonzero() if each.autoscaler is not None):
         try:
             app = f"{workload.kind.lower()}/{workload.namespace}/{workload.name}"
-            surge = chaos.load_test("autoscaling", variant="probes", app=app)
+            surges.append(chaos.load_test("autoscaling", variant="probes", app=app))
         except NotApplicable as reason:
             expect.note(f"{workload.reference}: {reason}")
-        else:
-            surge.expect_within_objectives("decision", "enough-pods", "shrunk")
+    for surge in surges:
+        assert surge.time_to_scaling_decision.within_objective
+        assert surge.time_to_all_new_pods.within_objective
+        assert surge.time_to_scale_down.within_objective

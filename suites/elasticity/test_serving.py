@@ -23,7 +23,10 @@ def test_rolling_update_loses_no_request(chaos: Chaos) -> None:
     traffic.
     """
     updates = chaos.load_test("rolling-update")
-    updates.expect_within_objectives("errors", "least-ready", "most-pods", "kept-out")
+    assert updates.failed_requests.within_objective
+    assert updates.fewest_ready_pods.within_objective
+    assert updates.most_pods.within_objective
+    assert updates.bad_pods_with_traffic.within_objective
 
 
 @control(
@@ -45,7 +48,11 @@ def test_overload_is_shed_and_core_requests_are_served(chaos: Chaos) -> None:
     the failing function must be stopped at the gateway. The result is unknown if nothing was refused.
     """
     overload = chaos.load_test("overload", variant="haproxy")
-    overload.expect_within_objectives("refusal", "core", "core-failed", "upstream-ready", "broken-circuit")
+    assert overload.refusal_p99.within_objective
+    assert overload.core_p99.within_objective
+    assert overload.failed_core_requests.within_objective
+    assert overload.ready_pods_in_overload.within_objective
+    assert overload.share_stopped_by_circuit_breaker.within_objective
 
 
 @control(
@@ -65,7 +72,9 @@ def test_retried_operations_are_idempotent(chaos: Chaos) -> None:
     given up. The result is unknown if there was no retry.
     """
     orders = chaos.load_test("retries")
-    orders.expect_within_objectives("lost", "doubled", "given-up")
+    assert orders.lost_requests.within_objective
+    assert orders.duplicated_requests.within_objective
+    assert orders.abandoned_requests.within_objective
 
 
 @control(
@@ -82,4 +91,6 @@ def test_services_scale_and_update_independently(chaos: Chaos) -> None:
     Deployment must keep its generation and its pods, and lose no request.
     """
     changes = chaos.load_test("apart")
-    changes.expect_within_objectives("neighbour-versions", "neighbour-pods", "neighbour-errors")
+    assert changes.neighbour_generations.within_objective
+    assert changes.neighbour_pods.within_objective
+    assert changes.failed_neighbour_requests.within_objective

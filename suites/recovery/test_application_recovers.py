@@ -19,9 +19,10 @@ def test_pod_kill_is_survived(chaos: Chaos) -> None:
     stay within the policy's recovery objective for F-01, and a replacement must be Ready in time.
     """
     kill = chaos.measure("pod-kill", target="kill")
-    kill.expect_outages_within_objectives("app")
-    kill.expect_passed("replacement-ready")
-    kill.expect_recovery_in_prometheus()
+    assert kill.app.outage.within_objective
+    assert kill.time_to_replace_pods.within_objective
+    if kill.seen_by_prometheus:
+        assert kill.recovered_in_prometheus
 
 
 @control(
@@ -38,8 +39,8 @@ def test_container_kill_is_survived(chaos: Chaos) -> None:
     within the policy's recovery objective for F-02, and the container must be restarted and its pod Ready in time.
     """
     kill = chaos.measure("container-kill")
-    kill.expect_outages_within_objectives("app")
-    kill.expect_passed("restart")
+    assert kill.app.outage.within_objective
+    assert kill.time_to_restart.within_objective
 
 
 @control(
@@ -58,8 +59,8 @@ def test_killing_all_pods_on_one_node_is_survived(chaos: Chaos) -> None:
     in time.
     """
     kill = chaos.measure("node-pods-kill")
-    kill.expect_outages_within_objectives("app")
-    kill.expect_passed("replacement-ready")
+    assert kill.app.outage.within_objective
+    assert kill.time_to_replace_pods.within_objective
 
 
 @control(
@@ -80,15 +81,18 @@ def test_rolling_update_under_load_loses_no_request(chaos: Chaos) -> None:
     replicas + maxSurge may exist. A bad revision may have at most maxUnavailable + maxSurge pods, and none of them may
     be an endpoint.
     """
-    update = chaos.measure("rolling-update", target="good")
-    update.expect_no_failed_requests()
-    update.expect_passed("good-revision", "rollout-bounds")
-    update.expect_recovery_in_prometheus()
-
-    for target in ("bad", "rollback"):
-        update = chaos.measure("rolling-update", target=target)
-        update.expect_no_failed_requests()
-        update.expect_passed("bad-revision-stops", "bad-revision-unserved", "rollout-bounds")
+    good = chaos.measure("rolling-update", target="good")
+    bad = chaos.measure("rolling-update", target="bad")
+    rolled_back = chaos.measure("rolling-update", target="rollback")
+    for update in (good, bad, rolled_back):
+        assert update.app.failed == 0, update.app
+        assert update.kept_surge_and_unavailable_limits
+    for update in (bad, rolled_back):
+        assert update.stopped_bad_revision
+        assert update.sent_no_traffic_to_bad_revision
+    assert good.updated_all_pods
+    if good.seen_by_prometheus:
+        assert good.recovered_in_prometheus
 
 
 @control(
@@ -108,12 +112,12 @@ def test_surplus_and_missing_replicas_converge(chaos: Chaos) -> None:
     F-01.
     """
     surplus = chaos.measure("surplus-pod")
-    surplus.expect_outages_within_objectives("app")
-    surplus.expect_passed("surplus-gone", "others-untouched")
-
     deletion = chaos.measure("pod-kill", target="delete")
-    deletion.expect_outages_within_objectives("app")
-    deletion.expect_passed("replacement-ready")
+    assert surplus.app.outage.within_objective
+    assert surplus.time_to_remove_surplus_pod.within_objective
+    assert surplus.other_pods_stayed_ready
+    assert deletion.app.outage.within_objective
+    assert deletion.time_to_replace_pods.within_objective
 
 
 @control(
@@ -132,10 +136,11 @@ def test_traffic_follows_readiness(chaos: Chaos) -> None:
     Connections are opened through the Service all the time: none may reach a pod that stopped being an endpoint 1.5 s
     ago or longer.
     """
-    for target in ("deleted", "unready"):
-        loss = chaos.measure("endpoint-loss", target=target)
-        loss.expect_outages_within_objectives("app")
-        loss.expect_passed("endpoints", "only-ready-reached")
+    losses = [chaos.measure("endpoint-loss", target=target) for target in ("deleted", "unready")]
+    for loss in losses:
+        assert loss.app.outage.within_objective
+        assert loss.endpoints_followed_readiness
+        assert loss.reached_only_ready_pods
 
 
 @control(
@@ -155,8 +160,10 @@ def test_services_outlive_the_control_plane(chaos: Chaos) -> None:
     within the recovery objective once the API servers may start.
     """
     outage = chaos.measure("control-plane-down")
-    outage.expect_outages_within_objectives("app")
-    outage.expect_passed("api-write-refused", "api-read-return", "api-write-return")
+    assert outage.app.outage.within_objective
+    assert outage.api_writes.all_refused
+    assert outage.api_reads.time_to_return.within_objective
+    assert outage.api_writes.time_to_return.within_objective
 
 
 @control(
@@ -176,7 +183,7 @@ def test_resource_hog_does_not_affect_other_pods(chaos: Chaos) -> None:
     container can start there. No other pod may terminate, restart or become unready, and outages must stay within the
     policy's recovery objectives for F-21.
     """
-    for target in chaos.targets("resource-hog"):
-        hog = chaos.measure("resource-hog", target=target)
-        hog.expect_outages_within_objectives("app")
-        hog.expect_passed("neighbours-unharmed")
+    hogs = [chaos.measure("resource-hog", target=target) for target in chaos.targets("resource-hog")]
+    for hog in hogs:
+        assert hog.app.outage.within_objective
+        assert hog.left_neighbours_unharmed

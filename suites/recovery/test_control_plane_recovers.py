@@ -21,9 +21,12 @@ def test_power_cut_of_the_etcd_leaders_node_is_survived(chaos: Chaos) -> None:
     and there may never be two leaders at once.
     """
     power_cut = chaos.measure("master-power-cut", target="leader")
-    power_cut.expect_outages_within_objectives("api-read", "api-write")
-    power_cut.expect_passed("acknowledged-writes", "single-leader")  # and "takeover", if the node held a Lease
-    power_cut.expect_recovery_in_prometheus()
+    assert power_cut.api_reads.outage.within_objective
+    assert power_cut.api_writes.outage.within_objective
+    assert power_cut.kept_acknowledged_writes
+    assert power_cut.never_had_two_leaders
+    if power_cut.seen_by_prometheus:
+        assert power_cut.recovered_in_prometheus
 
 
 @control(
@@ -41,8 +44,9 @@ def test_other_api_servers_take_over(chaos: Chaos) -> None:
     policy's recovery objectives for F-11, and the kubelet must restart the API server.
     """
     kill = chaos.measure("api-server-kill")
-    kill.expect_outages_within_objectives("api-read", "api-write")
-    kill.expect_passed("restart")
+    assert kill.api_reads.outage.within_objective
+    assert kill.api_writes.outage.within_objective
+    assert kill.time_to_restart.within_objective
 
 
 @control(
@@ -60,8 +64,9 @@ def test_another_controller_manager_takes_over(chaos: Chaos) -> None:
     objective for F-12, and neither the API nor the application may have an outage.
     """
     kill = chaos.measure("controller-manager-kill")
-    kill.expect_outages_within_objectives("api-read", "api-write")
-    kill.expect_passed("takeover")
+    assert kill.api_reads.outage.within_objective
+    assert kill.api_writes.outage.within_objective
+    assert kill.time_to_new_leader.within_objective
 
 
 @control(
@@ -80,10 +85,11 @@ def test_standby_load_balancer_takes_over_the_address(chaos: Chaos) -> None:
     """The machine that holds the virtual address loses power; in a second experiment its proxy is killed and stays
     down. Reads, writes and the application must be back within the policy's recovery objectives for F-20.
     """
-    for target in ("machine", "process"):
-        kill = chaos.measure("balancer-kill", target=target)
-        kill.expect_outages_within_objectives("api-read", "api-write")
-        kill.expect_passed("takeover")
+    kills = [chaos.measure("balancer-kill", target=target) for target in ("machine", "process")]
+    for kill in kills:
+        assert kill.api_reads.outage.within_objective
+        assert kill.api_writes.outage.within_objective
+        assert kill.time_to_new_leader.within_objective
 
 
 @control(
@@ -102,7 +108,10 @@ def test_clock_skew_causes_no_second_leader(chaos: Chaos) -> None:
     scheduler's an hour ahead, and an API server's ten minutes behind. No other instance may take over, there may never
     be two leaders at once, and no target's outage may be longer than the policy's recovery objectives for F-22.
     """
-    for target in ("leader-ahead", "leader-behind", "scheduler-ahead", "api-server"):
-        skew = chaos.measure("clock-skew", target=target)
-        skew.expect_outages_within_objectives("api-read", "api-write")
-        skew.expect_passed("leader-stays", "single-leader")
+    targets = ("leader-ahead", "leader-behind", "scheduler-ahead", "api-server")
+    skews = [chaos.measure("clock-skew", target=target) for target in targets]
+    for skew in skews:
+        assert skew.api_reads.outage.within_objective
+        assert skew.api_writes.outage.within_objective
+        assert skew.kept_its_leader
+        assert skew.never_had_two_leaders

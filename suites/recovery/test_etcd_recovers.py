@@ -21,9 +21,13 @@ def test_etcd_elects_a_new_leader_in_time(chaos: Chaos) -> None:
     leaders at once.
     """
     kill = chaos.measure("etcd-member-kill", target="leader")
-    kill.expect_outages_within_objectives("api-read", "api-write")
-    kill.expect_passed("takeover", "acknowledged-writes", "single-leader")
-    kill.expect_recovery_in_prometheus()
+    assert kill.api_reads.outage.within_objective
+    assert kill.api_writes.outage.within_objective
+    assert kill.time_to_new_leader.within_objective
+    assert kill.kept_acknowledged_writes
+    assert kill.never_had_two_leaders
+    if kill.seen_by_prometheus:
+        assert kill.recovered_in_prometheus
 
 
 @control(
@@ -43,8 +47,10 @@ def test_a_lost_etcd_member_is_replaced(chaos: Chaos) -> None:
     may be lost.
     """
     loss = chaos.measure("etcd-member-loss")
-    loss.expect_outages_within_objectives("api-read", "api-write")
-    loss.expect_passed("member-replaced", "acknowledged-writes")
+    assert loss.api_reads.outage.within_objective
+    assert loss.api_writes.outage.within_objective
+    assert loss.replaced_etcd_member
+    assert loss.kept_acknowledged_writes
 
 
 @control(
@@ -65,9 +71,11 @@ def test_etcd_quorum_loss_is_survived(chaos: Chaos) -> None:
     write must exist.
     """
     loss = chaos.measure("etcd-quorum-loss")
-    loss.expect_passed(
-        "clean-refusal", "api-write-refused", "api-read-return", "api-write-return", "acknowledged-writes"
-    )
+    assert loss.refused_without_hanging
+    assert loss.api_writes.all_refused
+    assert loss.api_reads.time_to_return.within_objective
+    assert loss.api_writes.time_to_return.within_objective
+    assert loss.kept_acknowledged_writes
 
 
 @control(
@@ -86,8 +94,11 @@ def test_full_etcd_is_reported_and_recovers(chaos: Chaos) -> None:
     must work again within the policy's recovery objective `return` for F-16, and no alarm may be left.
     """
     full = chaos.measure("etcd-full")
-    full.expect_outages_within_objectives("api-read")
-    full.expect_passed("seen-by-SYS-11", "api-write-refused", "api-write-return", "alarms-off")
+    assert full.api_reads.outage.within_objective
+    assert full.audit_found_etcd_alarm
+    assert full.api_writes.all_refused
+    assert full.api_writes.time_to_return.within_objective
+    assert full.cleared_etcd_alarms
 
 
 @control(
@@ -107,8 +118,10 @@ def test_expired_certificate_affects_only_its_api_server(chaos: Chaos) -> None:
     and after the renewal clients must trust that server again.
     """
     expiry = chaos.measure("certificate-expiry")
-    expiry.expect_outages_within_objectives("api-read", "api-write")
-    expiry.expect_passed("seen-by-SYS-17", "renewed")
+    assert expiry.api_reads.outage.within_objective
+    assert expiry.api_writes.outage.within_objective
+    assert expiry.audit_found_expiring_certificate
+    assert expiry.renewed_certificates
 
 
 @control(
@@ -129,8 +142,11 @@ def test_lost_control_plane_node_is_replaced(chaos: Chaos) -> None:
     Ready with a voting etcd member. No acknowledged write may be lost, and there may never be two leaders at once.
     """
     loss = chaos.measure("control-plane-loss")
-    loss.expect_outages_within_objectives("api-read", "api-write")
-    loss.expect_passed("control-plane-replaced", "acknowledged-writes", "single-leader")
+    assert loss.api_reads.outage.within_objective
+    assert loss.api_writes.outage.within_objective
+    assert loss.replaced_control_plane_node
+    assert loss.kept_acknowledged_writes
+    assert loss.never_had_two_leaders
 
 
 @control(
@@ -149,8 +165,11 @@ def test_certificates_are_renewed_without_an_outage(chaos: Chaos) -> None:
     no acknowledged write may be lost, and there may never be two leaders at once.
     """
     renewal = chaos.measure("certificate-renewal")
-    renewal.expect_outages_within_objectives("api-read", "api-write")
-    renewal.expect_passed("renewed", "acknowledged-writes", "single-leader")
+    assert renewal.api_reads.outage.within_objective
+    assert renewal.api_writes.outage.within_objective
+    assert renewal.renewed_certificates
+    assert renewal.kept_acknowledged_writes
+    assert renewal.never_had_two_leaders
 
 
 @control(
@@ -170,4 +189,7 @@ def test_etcd_is_restored_from_a_snapshot(chaos: Chaos) -> None:
     objective `return` for F-33.
     """
     restore = chaos.measure("etcd-restore")
-    restore.expect_passed("restored", "api-read-return", "api-write-return", "acknowledged-writes")
+    assert restore.restored_etcd
+    assert restore.api_reads.time_to_return.within_objective
+    assert restore.api_writes.time_to_return.within_objective
+    assert restore.kept_acknowledged_writes

@@ -24,12 +24,13 @@ def test_several_failures_are_survived(chaos: Chaos) -> None:
     leaders at once.
     """
     pair = chaos.measure("several-at-once", target="pair")
-    pair.expect_outages_within_objectives("api-read", "api-write")
-    pair.expect_passed("acknowledged-writes", "single-leader")
-
     reboots = chaos.measure("several-at-once", target="rolling")
-    reboots.expect_outages_within_objectives("api-read", "api-write")
-    reboots.expect_passed("one-at-a-time", "acknowledged-writes", "single-leader")
+    for failures in (pair, reboots):
+        assert failures.api_reads.outage.within_objective
+        assert failures.api_writes.outage.within_objective
+        assert failures.kept_acknowledged_writes
+        assert failures.never_had_two_leaders
+    assert reboots.lost_one_node_at_a_time
 
 
 @control(
@@ -50,5 +51,8 @@ def test_cluster_recovers_from_a_complete_power_cut(chaos: Chaos) -> None:
     exist.
     """
     power_cut = chaos.measure("whole-cluster-power-cut")
-    power_cut.expect_outages_within_objectives("api-read", "api-write")
-    power_cut.expect_passed("replacement-ready", "acknowledged-writes", "single-leader")
+    assert power_cut.api_reads.outage.within_objective
+    assert power_cut.api_writes.outage.within_objective
+    assert power_cut.time_to_replace_pods.within_objective
+    assert power_cut.kept_acknowledged_writes
+    assert power_cut.never_had_two_leaders

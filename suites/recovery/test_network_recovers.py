@@ -22,10 +22,12 @@ def test_partition_of_one_node_is_survived(chaos: Chaos) -> None:
     objectives for F-17, and leaders and pods must be replaced in time. No acknowledged write may be lost, there may
     never be two leaders at once, and everything must be healthy again within a minute after the network is repaired.
     """
-    for target in ("worker", "leader"):
-        partition = chaos.measure("partition", target=target)
-        partition.expect_outages_within_objectives("api-read", "api-write")
-        partition.expect_passed("acknowledged-writes", "single-leader")
+    partitions = [chaos.measure("partition", target=target) for target in ("worker", "leader")]
+    for partition in partitions:
+        assert partition.api_reads.outage.within_objective
+        assert partition.api_writes.outage.within_objective
+        assert partition.kept_acknowledged_writes
+        assert partition.never_had_two_leaders
 
 
 @control(
@@ -46,10 +48,12 @@ def test_only_the_majority_side_of_a_partition_accepts_writes(chaos: Chaos) -> N
     recovery objectives for F-17. No acknowledged write may be lost, there may never be two leaders at once, and
     everything must become healthy by itself after the network is repaired.
     """
-    for target in ("halves", "one-way", "minority-master"):
-        partition = chaos.measure("partition", target=target)
-        partition.expect_outages_within_objectives("api-read", "api-write")
-        partition.expect_passed("acknowledged-writes", "single-leader")
+    partitions = [chaos.measure("partition", target=target) for target in ("halves", "one-way", "minority-master")]
+    for partition in partitions:
+        assert partition.api_reads.outage.within_objective
+        assert partition.api_writes.outage.within_objective
+        assert partition.kept_acknowledged_writes
+        assert partition.never_had_two_leaders
 
 
 @control(
@@ -68,8 +72,10 @@ def test_failing_endpoint_is_ejected(chaos: Chaos) -> None:
     15 s each, while its readiness probe succeeds. Requests to the application's external address are monitored. After a
     short time only few of them may fail, and outages must stay within the policy's recovery objectives for F-28.
     """
-    for target in ("refuses", "silent", "slow"):
-        chaos.measure("endpoint-failure", target=target)  # its checks are named after the run's probes
+    failures = [chaos.measure("endpoint-failure", target=target) for target in ("refuses", "silent", "slow")]
+    for failure in failures:
+        assert failure.app.outage.within_objective
+        assert failure.app.avoided_failing_pod
 
 
 @control(
@@ -88,7 +94,9 @@ def test_degraded_link_is_tolerated(chaos: Chaos) -> None:
     little bandwidth, delays packets, and corrupts frames. Outages, the share of failed requests and the 99th percentile
     must stay within the policy's recovery objectives for F-18.
     """
-    for target in ("loss", "bandwidth", "latency", "corruption"):
-        link = chaos.measure("bad-link", target=target)
-        link.expect_outages_within_objectives("api-read", "api-write")
-        link.expect_passed("api-read-failed-percent", "api-read-p99")
+    links = [chaos.measure("bad-link", target=target) for target in ("loss", "bandwidth", "latency", "corruption")]
+    for link in links:
+        assert link.api_reads.outage.within_objective
+        assert link.api_writes.outage.within_objective
+        assert link.api_reads.rarely_failed
+        assert link.api_reads.stayed_fast

@@ -20,9 +20,10 @@ def test_worker_power_cut_is_survived(chaos: Chaos) -> None:
     nodes.
     """
     power_cut = chaos.measure("node-power-cut")
-    power_cut.expect_outages_within_objectives("app")
-    power_cut.expect_passed("replacement-ready")
-    power_cut.expect_recovery_in_prometheus()
+    assert power_cut.app.outage.within_objective
+    assert power_cut.time_to_replace_pods.within_objective
+    if power_cut.seen_by_prometheus:
+        assert power_cut.recovered_in_prometheus
 
 
 @control(
@@ -41,8 +42,8 @@ def test_rebooted_worker_rejoins(chaos: Chaos) -> None:
     node.
     """
     reboot = chaos.measure("node-reboot")
-    reboot.expect_outages_within_objectives("app")
-    reboot.expect_passed("replacement-ready")
+    assert reboot.app.outage.within_objective
+    assert reboot.time_to_replace_pods.within_objective
 
 
 @control(
@@ -60,9 +61,9 @@ def test_containers_keep_serving_without_kubelet_or_runtime(chaos: Chaos) -> Non
     the container runtime. No target's outage may be longer than the policy's recovery objectives for F-06, also while
     they start again.
     """
-    for target in ("kubelet", "runtime"):
-        stop = chaos.measure("kubelet-stop", target=target)
-        stop.expect_outages_within_objectives("app")
+    stops = [chaos.measure("kubelet-stop", target=target) for target in ("kubelet", "runtime")]
+    for stop in stops:
+        assert stop.app.outage.within_objective
 
 
 @control(
@@ -81,7 +82,7 @@ def test_drain_loses_no_request(chaos: Chaos) -> None:
     which honours disruption budgets. No target's outage may be longer than the policy's recovery objectives for F-08.
     """
     drain = chaos.measure("node-drain")
-    drain.expect_outages_within_objectives("app")
+    assert drain.app.outage.within_objective
 
 
 @control(
@@ -102,5 +103,9 @@ def test_zone_outage_is_survived(chaos: Chaos) -> None:
     leaders at once, and as many replicas as before must become Ready in the remaining zones.
     """
     outage = chaos.measure("zone-outage", target="leader")
-    outage.expect_outages_within_objectives("app", "api-read", "api-write")
-    outage.expect_passed("replacement-ready", "acknowledged-writes", "single-leader")
+    assert outage.app.outage.within_objective
+    assert outage.api_reads.outage.within_objective
+    assert outage.api_writes.outage.within_objective
+    assert outage.time_to_replace_pods.within_objective
+    assert outage.kept_acknowledged_writes
+    assert outage.never_had_two_leaders

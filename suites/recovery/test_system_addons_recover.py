@@ -22,7 +22,7 @@ def test_traffic_continues_without_kube_proxy(chaos: Chaos) -> None:
     the policy's recovery objectives for F-07, and the DaemonSet must replace the pod in time.
     """
     kill = chaos.measure("kube-proxy-kill")
-    kill.expect_passed("replacement-ready")
+    assert kill.time_to_replace_pods.within_objective
 
 
 @control(
@@ -40,9 +40,9 @@ def test_dns_recovers_after_its_pods_are_killed(chaos: Chaos) -> None:
     monitored application or a probe pod keeps resolving a name. Names must be resolved again, and as many DNS pods as
     before must be Ready, within the policy's recovery objectives for F-19.
     """
-    for target in ("one", "all"):
-        kill = chaos.measure("coredns-kill", target=target)
-        kill.expect_passed("replacement-ready")
+    kills = [chaos.measure("coredns-kill", target=target) for target in ("one", "all")]
+    for kill in kills:
+        assert kill.time_to_replace_pods.within_objective
 
 
 @control(
@@ -63,8 +63,11 @@ def test_failed_webhook_blocks_only_its_own_objects(chaos: Chaos) -> None:
     API and the application must have no outage.
     """
     failure = chaos.measure("webhook-dead")
-    failure.expect_outages_within_objectives("api-read", "api-write")
-    failure.expect_passed("foreseen-by-SYS-23", "pod-create-refused", "pod-create-return")
+    assert failure.api_reads.outage.within_objective
+    assert failure.api_writes.outage.within_objective
+    assert failure.audit_found_risky_webhook
+    assert failure.pod_creations.all_refused
+    assert failure.pod_creations.time_to_return.within_objective
 
 
 @control(
@@ -84,6 +87,9 @@ def test_autoscalers_keep_replicas_without_metrics(chaos: Chaos) -> None:
     a second experiment Prometheus is stopped, if one runs next to the cluster: no node, leader, endpoint or pod may
     change. In both, outages must stay within the policy's recovery objectives for F-25.
     """
-    for target in chaos.targets("metrics-gone"):
-        outage = chaos.measure("metrics-gone", target=target)
-        outage.expect_passed("unnoticed" if target == "prometheus" else "size-kept")
+    outages = {target: chaos.measure("metrics-gone", target=target) for target in chaos.targets("metrics-gone")}
+    for target, outage in outages.items():
+        if target == "prometheus":
+            assert outage.left_cluster_unchanged
+        else:
+            assert outage.kept_its_replicas

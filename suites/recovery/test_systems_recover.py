@@ -21,9 +21,10 @@ def test_leader_kill_causes_a_failover(chaos: Chaos, workloads: Workloads, expec
     system must serve its own clients and all members must be Ready again. If the system's client library is installed,
     no write that was acknowledged meanwhile may be lost.
     """
-    for system in _installed_systems(chaos, workloads, expect):
-        kill = chaos.measure("leader-kill", target=system)
-        kill.expect_passed("takeover", "replacement-ready")
+    kills = [chaos.measure("leader-kill", target=system) for system in _installed_systems(chaos, workloads, expect)]
+    for kill in kills:
+        assert kill.time_to_new_leader.within_objective
+        assert kill.time_to_replace_pods.within_objective
 
 
 @control(
@@ -45,10 +46,15 @@ def test_system_survives_node_failure_and_loss_of_all_members(
     members must be Ready, within the policy's recovery objectives for F-46, F-47 and F-48. If the system's client
     library is installed, no write that was acknowledged meanwhile may be lost.
     """
+    node_failures, crashes = [], []
     for system in _installed_systems(chaos, workloads, expect):
-        for fault in ("leader-power-cut", "leader-cut-off", "members-kill"):
-            failure = chaos.measure(fault, target=system)
-            failure.expect_passed("replacement-ready" if fault == "members-kill" else "members-return")
+        node_failures.append(chaos.measure("leader-power-cut", target=system))
+        node_failures.append(chaos.measure("leader-cut-off", target=system))
+        crashes.append(chaos.measure("members-kill", target=system))
+    for failure in node_failures:
+        assert failure.time_to_rejoin.within_objective
+    for crash in crashes:
+        assert crash.time_to_replace_pods.within_objective
 
 
 def _installed_systems(chaos: Chaos, workloads: Workloads, expect: Expect) -> list[str]:

@@ -73,9 +73,10 @@ def test_a_block_with_probes_has_an_outcome_after_its_end(
 ) -> None:
     chaos = Chaos(replace(with_policy(""), max_outage_s=30), request)
     with chaos.fault("pod-kill", probes=True) as kill, pytest.raises(pytest.fail.Exception):
-        kill.outcome.expect_passed()
+        assert kill.outcome.kept_acknowledged_writes
     take_result(request)
-    kill.outcome.expect_passed("replacement-ready", "acknowledged-writes")
+    assert kill.outcome.time_to_replace_pods.within_objective
+    assert kill.outcome.kept_acknowledged_writes
 
 
 def test_a_test_may_allow_more_than_the_policy(

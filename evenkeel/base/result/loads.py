@@ -110,6 +110,7 @@ class Load(Struct, kw_only=True):
         default=None, name="zero"
     )
     finished: Timestamp | None = None
+    history: Annotated[str | None, Meta(description="the file beside run.json for `evenkeel report judge`")] = None
     events: list[LoadEvent] = field(default_factory=list, name="moments")
     metrics: list[LoadMetric] = field(default_factory=list, name="figures")
     series: list[Series] = []

@@ -59,9 +59,14 @@ def outage_subject(result: Result, target: Target) -> str:
     return f"Experiment {result.name}, target {target.name}"
 
 
+def check_subject(result: Result, name: str) -> str:
+    """Return the object name for a finding about the checks of this name."""
+    return f"Experiment {result.name}, check {name}"
+
+
 def _evaluate_check(result: Result, check: Check, expect: Expect) -> None:
     verdict = check.verdict if check.affects_verdict else PASS
-    _expect_verdict(f"Experiment {result.name}, check {check.name}", verdict, check.message, expect)
+    _expect_verdict(check_subject(result, check.name), verdict, check.message, expect)
 
 
 def _expect_verdict(subject: str, verdict: Verdict, message: str, expect: Expect) -> None:

@@ -15,7 +15,7 @@ from evenkeel.chaos.result import UNKNOWN, Result
 
 
 def replay(run: Run, directory: Path, policy: Path | None = None) -> Iterator[Result]:
-    """Yield a new result for each experiment and load test of the run in `directory`, by `policy` or else by its own.
+    """Yield a new result for each experiment of the run in `directory`, by `policy` or else by its own.
 
     What the histories can't decide is `unknown`.
 
@@ -30,18 +30,19 @@ def replay(run: Run, directory: Path, policy: Path | None = None) -> Iterator[Re
             yield _judge_again(saved, directory / Path(saved.history).name, policy)
         else:
             yield _not_judged(saved.name, saved.fault, saved.verdict)
-    for load in run.loads:
-        yield _not_judged(load.name, " ".join(load.controls), load.verdict)
+
+
+def policy_for(saved: profiles.Profile, policy: Path | None) -> profiles.Profile:
+    """Return the policy in a file, on top of the run's built-in profile, or else the saved one."""
+    built_in = saved.extends if saved.extends in profiles.built_in_names() else profiles.DEFAULT_PROFILE
+    return saved if policy is None else profiles.load(policy=policy, detected=built_in)
 
 
 def _judge_again(saved: Result, path: Path, policy: Path | None) -> Result:
     history = history_file.load(path)
     if (history.experiment.name, history.experiment.injected) != (saved.name, saved.injected):
         raise HistoryError(f"{path} is not the history of {saved.name} at {saved.injected}; copy the whole run again")
-    built_in = history.policy.extends
-    if built_in not in profiles.built_in_names():
-        built_in = profiles.DEFAULT_PROFILE
-    limits = history.policy if policy is None else profiles.load(policy=policy, detected=built_in)
+    limits = policy_for(history.policy, policy)
     try:
         conclusion = judge(history, limits)
     except (LookupError, ArithmeticError, ValueError) as error:  # its types were validated, but not how they relate

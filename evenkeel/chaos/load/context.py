@@ -30,6 +30,7 @@ from evenkeel.chaos.load.traffic import Rates, RunningTraffic, Traffic, stop_tra
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.prometheus.series import Series
 from evenkeel.kube.rest import Rest, resource_path
 
 SERVICE_UNDER_TEST = "subject"
@@ -71,6 +72,7 @@ class LoadContext:
     variant: str
     record_directory: Path
     rates: Rates | None = None  # instead of the scenario's own
+    ready_in_prometheus: Series | None = None
     marks: list[TimelineMark] = field(default_factory=list)
     values: dict[str, float] = field(default_factory=dict)
     scaling: ScalingSettings = field(default_factory=ScalingSettings)
@@ -242,4 +244,10 @@ class LoadContext:
                 service.seconds = locust.seconds()
                 service.traffic_ends_at = locust.expected_end()
             tracks.append(service)
-        return Recording(tracks=tracks, marks=self.marks, values=self.values, scaling=self.scaling)
+        return Recording(
+            tracks=tracks,
+            marks=self.marks,
+            values=self.values,
+            scaling=self.scaling,
+            ready_in_prometheus=self.ready_in_prometheus,
+        )

@@ -1,15 +1,14 @@
-"""Evaluates a load test's recording: each figure against its limit, and all figures together."""
+"""Compares each figure of a load test with its limit, and describes it."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from evenkeel.base.result.loads import Load, LoadMetric
-from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import printable
 from evenkeel.chaos.load.recording import END_OF_TIME, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.scaling_objectives import Waits, describe_sum, total_s
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN
 
 
 class Evaluation:
@@ -100,20 +99,6 @@ class Evaluation:
         message = f"{event} after {at - start:.1f} s"
         self.marks.append(TimelineMark(at=at, kind=kind, what=message))
         self.add_figure(name, message, round(at - start, 2), limit, unit="s", detail=detail)
-
-
-def verdict(figures: Sequence[LoadMetric], inconclusive_reason: str = "") -> tuple[Verdict, str]:
-    """Return the verdict of the figures that have a limit, and its reason. An inconclusive recording has none."""
-    limited = [figure for figure in figures if figure.budget is not None]
-    if not limited:
-        return UNKNOWN, "no figure had a limit"
-    worst = merge(figure.verdict for figure in limited)
-    reason = f"{len(limited)} of {len(limited)} within their limits"
-    if worst != PASS:
-        reason = "; ".join(explain(figure) for figure in limited if figure.verdict == worst)
-    if inconclusive_reason and worst != UNKNOWN:
-        return UNKNOWN, f"{inconclusive_reason} (otherwise: {worst}, {reason})"
-    return worst, reason
 
 
 def explain(figure: LoadMetric) -> str:

@@ -1,19 +1,27 @@
-"""The recording of one load test, with pure functions to query it. All times are seconds on one monotonic clock."""
+"""The history of one load test, with pure functions to query it. All times are seconds on one monotonic clock."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from itertools import pairwise
 
 import msgspec
 
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.loads import Load
+from evenkeel.chaos.checks.record import ExperimentRecord
+from evenkeel.chaos.clients.traffic.objectives import Reading
+from evenkeel.chaos.clients.traffic.recording import LocustRun
+from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.load import generator
 from evenkeel.chaos.load.sampler import WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.kube.clusters.pressure import CpuUsage
+from evenkeel.kube.prometheus.series import Series
 
 MAX_UNRECORDED_TRAFFIC_S = 2  # seconds that may be missing, because the first and the last are incomplete
 MAX_SAMPLING_GAP_S = 5.0  # between two samples; on a lab that was not overloaded they were at most 1.4 s apart
@@ -114,12 +122,13 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
 
 
 class Recording(msgspec.Struct, kw_only=True):
-    """Everything that one load test recorded."""
+    """What a scenario recorded of its own services."""
 
     tracks: list[ServiceRecording] = []
     marks: list[TimelineMark] = []
     values: dict[str, float] = {}  # other measurements of the scenario
     scaling: ScalingSettings = ScalingSettings()  # of the service under test, if it has an autoscaler
+    ready_in_prometheus: Series | None = None  # its Ready pods, with times on the monotonic clock
 
     @property
     def subject(self) -> ServiceRecording:
@@ -128,7 +137,7 @@ class Recording(msgspec.Struct, kw_only=True):
 
     def track(self, name: str) -> ServiceRecording:
         """Return the recording of the service with this name."""
-        return next(track for track in self.tracks if track.name == name)
+        return {track.name: track for track in self.tracks}[name]
 
     def mark_time(self, kind: str) -> float | None:
         """Return the time of the first mark of this kind, or None."""
@@ -162,3 +171,18 @@ class Recording(msgspec.Struct, kw_only=True):
             (track.name, track.traffic_gap(ended) or track.sampling_gap(marks[0], marks[-1])) for track in self.tracks
         ]
         return next((f"{name}: {reason}" for name, reason in reasons if reason), "")
+
+
+class LoadHistory(msgspec.Struct, kw_only=True, tag_field="format", tag="evenkeel.load-history/v1"):
+    """The content of a load test's history file. Fields mean the same as in the `History` of a fault."""
+
+    experiment: Load
+    policy: Profile
+    clock: Clock
+    record: ExperimentRecord = ExperimentRecord()  # why the scenario did not run to its end, if so
+    began: float = 0.0
+    ended: float = 0.0
+    recording: Recording = msgspec.field(default_factory=Recording)
+    cpu_usage: list[CpuUsage | None] = []
+    locust: LocustRun | None = None  # the user's own locustfile
+    objectives: Mapping[str, Reading] = {}

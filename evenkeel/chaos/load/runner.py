@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import secrets
 import time
-from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -12,28 +11,30 @@ import msgspec
 
 from evenkeel.base import progress
 from evenkeel.base.confidentiality import private_files
-from evenkeel.base.profile import Profile
 from evenkeel.base.result.loads import Load as Result
-from evenkeel.base.result.loads import LoadEvent, LoadMetric
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
+from evenkeel.chaos.checks.history import judging_keys
+from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.clients.traffic.objectives import ObjectiveError
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.load import catalogue, own_figures
+from evenkeel.chaos.experiment.measuring import own_traffic
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.catalogue import UsageError
 from evenkeel.chaos.load.context import SERVICE_UNDER_TEST, LoadContext, NotApplicableError, node_port_url
-from evenkeel.chaos.load.evaluation import Evaluation, verdict
+from evenkeel.chaos.load.judge import judge, request_limit
 from evenkeel.chaos.load.load_block import ScenarioBlock
 from evenkeel.chaos.load.operations import LedgerError
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.recording import LoadHistory
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, PROBES_VARIANT, USER_VARIANTS, LoadScenario
-from evenkeel.chaos.load.series import to_series
 from evenkeel.chaos.load.traffic import Rates, TrafficError
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, UNKNOWN, timestamp
+from evenkeel.chaos.result import UNKNOWN, timestamp
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.preflight import Permission
@@ -107,10 +108,9 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         verdict=UNKNOWN,
         started=timestamp(time.time()),
     )
-    recording: Recording | None = None
-    user_figures: list[LoadMetric] = []
     traffic_preflight.check(settings)
-    cpu_usage = [cluster.cpu_usage()]
+    history = LoadHistory(experiment=result, policy=judging_keys(block.run.profile), clock=block.run.clock)
+    history.cpu_usage.append(cluster.cpu_usage())
     try:
         if not (variant == OWN_SERVICE_VARIANT or cluster.confined_to):  # the block refuses a confined run
             node_port_url(cluster)
@@ -118,70 +118,51 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
             context = _create_context(block.run, settings, variant)
             context.rates = rates
             result.target = str(settings.app) if own_service else f"{context.namespace}/{SERVICE_UNDER_TEST}"
-            try:
-                with own_figures.measured(block.run, scenario.controls[0]) as user_figures:
-                    began = time.monotonic()
-                    scenario.run(context)
-                result.reason = access.describe_lapse(context.rest, began)
-            finally:
-                cpu_usage.append(cluster.cpu_usage())
-                recording = context.stop()
-                private_files.write(context.record_directory / f"{scenario.name}.json", msgspec.json.encode(recording))
+            _record(block.run, scenario, context, history)
     except (LocustfileError, ObjectiveError) as error:
-        result.reason = str(error)
+        history.record = ExperimentRecord(problems=(str(error),))
     except NotApplicableError as error:
-        result = msgspec.structs.replace(result, verdict=NOT_APPLICABLE, reason=str(error))
+        history.record = ExperimentRecord(not_applicable=str(error))
     except (ClusterError, TrafficError, LedgerError, GuardError, JournalError, RollbackError) as error:
         result.reason_code = block.conclusion().measured.reason_code
-        result.reason = f"{type(error).__name__.removesuffix('Error')}: {error}"
+        history.record = ExperimentRecord(problems=(f"{type(error).__name__.removesuffix('Error')}: {error}",))
     result.finished = timestamp(time.time())
-    if recording is None:
-        return result, False
-    contention = starvation.contention(cpu_usage)
-    starved_by = contention if contention is not None and contention.starved else None
-    result = complete_result(result, scenario, recording, block.run.profile, user_figures, starved_by)
+    _save(history, settings)
+    result = judge(history, history.policy)
+    contention = starvation.contention(history.cpu_usage)
     # A test without figures did not run to its end, and its changes may still be in place.
-    return result, starved_by is not None and result.verdict == UNKNOWN and bool(result.metrics)
+    return result, contention is not None and contention.starved and result.verdict == UNKNOWN and bool(result.metrics)
 
 
-def _unless_starved(figure: LoadMetric, contention: starvation.Contention) -> LoadMetric:
-    missed_time_limit = figure.verdict == FAIL and figure.unit == "s" and not figure.at_least
-    if missed_time_limit and figure.value is not None and contention.explains_delay(figure.value, figure.budget or 0.0):
-        return msgspec.structs.replace(figure, verdict=UNKNOWN, why=f"the machine was starved: {contention}")
-    return figure
+def _record(run: ExperimentRun, scenario: LoadScenario, context: LoadContext, history: LoadHistory) -> None:
+    """Run the scenario beside the user's own traffic, and add all measurements to `history`, also after an error."""
+    measurement = Measurement()
+    try:
+        own_traffic.start(run, measurement, lambda: request_limit(run.profile, scenario.controls[0]))
+        history.began = time.monotonic()
+        scenario.run(context)
+        history.ended = time.monotonic()
+        own_traffic.finish(measurement, history.began, history.ended)
+        history.locust = None if measurement.traffic is None else measurement.traffic.finish()
+        history.objectives = measurement.objective_readings
+        if lapse := access.describe_lapse(context.rest, history.began):
+            history.record = ExperimentRecord(problems=(lapse,))
+    finally:
+        measurement.stop()
+        history.cpu_usage.append(context.cluster.cpu_usage())
+        history.recording = context.stop()
 
 
-def complete_result(
-    result: Result,
-    scenario: LoadScenario,
-    recording: Recording,
-    profile: Profile,
-    user_figures: Sequence[LoadMetric] = (),
-    starved_by: starvation.Contention | None = None,
-) -> Result:
-    """Return `result` with the recording's time series and, if the scenario ran to its end, its figures and verdict.
-
-    `user_figures` are those of the user's locustfile and objectives.
-    """
-    origin = recording.time_origin
-    marks = recording.marks
-    series = [to_series(track, origin) for track in recording.tracks]
-    if not result.reason:
-        evaluation = Evaluation(scenario.controls[0], profile.budgets)
-        scenario.evaluate(recording, evaluation)
-        marks = [*marks, *evaluation.marks]
-        series[0].latency_target_s = evaluation.latency_target_s
-        figures = [*evaluation.figures, *user_figures]
-        if starved_by is not None:
-            figures = [_unless_starved(figure, starved_by) for figure in figures]
-        decided, reason = verdict(figures, recording.inconclusive_reason)
-        result = msgspec.structs.replace(result, metrics=figures, verdict=decided, reason=reason)
-    events = [
-        LoadEvent(t_s=round(mark.at - origin, 2), kind=mark.kind, what=mark.what)
-        for mark in sorted(marks, key=lambda mark: mark.at)
-    ]
-    time_origin = timestamp(time.time() - time.monotonic() + origin)
-    return msgspec.structs.replace(result, time_origin=time_origin, series=series, events=events)
+def _save(history: LoadHistory, settings: Settings) -> None:
+    """Save the history beside run.json, if there is one, and name the file in the result."""
+    name = f"{history.experiment.name}-{secrets.token_hex(3)}{history_file.SUFFIX}"
+    try:
+        if settings.run_directory:
+            Path(settings.run_directory).mkdir(mode=private_files.DIRECTORY_MODE, parents=True, exist_ok=True)
+            history_file.save(history, Path(settings.run_directory, name))
+            history.experiment.history = name
+    except history_file.HistoryError as error:
+        progress.report(str(error))
 
 
 def _create_context(run: ExperimentRun, settings: Settings, variant: str) -> LoadContext:
@@ -189,7 +170,6 @@ def _create_context(run: ExperimentRun, settings: Settings, variant: str) -> Loa
     namespace = f"{NAMESPACE_PREFIX}{secrets.token_hex(3)}"
     base_directory = Path(settings.run_directory) if settings.run_directory else state_directory()
     directory = base_directory.absolute() / "loads" / namespace
-    directory.mkdir(mode=private_files.DIRECTORY_MODE, parents=True)
     safety = run.active_session
     guarded = run.context.with_guard(safety.guard.check, run.monitor.change)
     context = LoadContext(guarded.cluster, guarded.rest, settings, run.profile, safety, namespace, variant, directory)

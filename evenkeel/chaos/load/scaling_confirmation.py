@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import logging
 import time
+from typing import Literal
+
+from msgspec.structs import replace
 
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.monitoring import named_url, prometheus_for
@@ -13,16 +16,12 @@ from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.sampler import Workload
 from evenkeel.kube.prometheus.client import PrometheusError
 from evenkeel.kube.prometheus.ready_pods import FAILURE_THRESHOLD, ready_pods
-from evenkeel.kube.prometheus.series import Series
 
 logger = logging.getLogger(__name__)
 
 LOOKBACK_S = 120.0  # before the peak, for a few scrapes of a Prometheus with usual intervals
 SCRAPE_LAG_S = 10.0
 MAX_SHUTDOWN_S = 120.0
-READY_BEFORE = "prometheus_ready_before"
-READY_AT_PEAK = "prometheus_ready_at_peak"
-READY_AFTER = "prometheus_ready_after"
 UNREACHABLE = "named_prometheus_unreachable"
 NOT_CONFIRMED = "no Prometheus with kube-state-metrics or the kubelets' probe metrics confirmed this"
 
@@ -40,7 +39,7 @@ def wait_for_removed_pods(context: LoadContext, subject: Workload) -> None:
 
 
 def record(context: LoadContext, subject: Workload, peak_start: float) -> None:
-    """Add the Ready pods that Prometheus saw to the context's values, if it has them. `peak_start` is monotonic."""
+    """Add the Ready pods that Prometheus saw to the context, if it has them. `peak_start` is monotonic."""
     try:
         prometheus = prometheus_for(context.settings, context.profile, context.cluster)
         if prometheus is None:
@@ -54,37 +53,24 @@ def record(context: LoadContext, subject: Workload, peak_start: float) -> None:
             context.values[UNREACHABLE] = 1
         return
     if pods is not None:
-        context.values |= ready_counts(pods, peak_at)
+        context.ready_in_prometheus = replace(pods, times=[at - peak_at + peak_start for at in pods.times])
 
 
-def ready_counts(pods: Series, peak_at: float) -> dict[str, float]:
-    """Return the Ready pods at `peak_at`, their maximum since, and the last count. Empty if none was Ready then."""
-    if not (before := pods.at(peak_at)):
-        return {}
-    since = [ready for at, ready in zip(pods.times, pods.values, strict=True) if at > peak_at]
-    return {READY_BEFORE: before, READY_AT_PEAK: max([before, *since]), READY_AFTER: pods.values[-1]}
+def evaluate(recording: Recording, evaluation: Evaluation, direction: Literal["up", "down"]) -> None:
+    """Add the figure of the Ready pods that Prometheus saw added or removed.
 
-
-def evaluate_scale_up(recording: Recording, evaluation: Evaluation) -> None:
-    """Add the figure of the Ready pods that Prometheus saw added."""
-    _add_change("prometheus-up", READY_BEFORE, READY_AT_PEAK, recording, evaluation)
-
-
-def evaluate_scale_down(recording: Recording, evaluation: Evaluation) -> None:
-    """Add the figure of the Ready pods that Prometheus saw removed."""
-    _add_change("prometheus-down", READY_AT_PEAK, READY_AFTER, recording, evaluation)
-
-
-def _add_change(name: str, from_key: str, to_key: str, recording: Recording, evaluation: Evaluation) -> None:
-    """Without data the figure is informational, unless the user named a Prometheus that could not be queried."""
+    Without data the figure is informational, unless the user named a Prometheus that could not be queried.
+    """
+    name, pods = f"prometheus-{direction}", recording.ready_in_prometheus
+    peak_start, _ = recording.span
     if UNREACHABLE in recording.values:
         advice = "it could not be queried; check --prometheus-url, or `prometheus` in the policy"
         evaluation.add_figure(name, "the change that Prometheus saw", None, 1, unit="pod", at_least=True, detail=advice)
         return
-    if from_key not in recording.values:
+    if pods is None or not (before := pods.at(peak_start)):
         evaluation.add_figure(name, NOT_CONFIRMED, None)
         return
-    first = recording.values[from_key]
-    last = recording.values[to_key]
+    most = max([before, *(ready for at, ready in zip(pods.times, pods.values, strict=True) if at > peak_start)])
+    first, last = (before, most) if direction == "up" else (most, pods.values[-1])
     description = f"Prometheus saw the Ready pods go from {first:.0f} to {last:.0f}"
     evaluation.add_figure(name, description, abs(last - first), 1, unit="pod", at_least=True)

@@ -78,9 +78,8 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
                 )
 
     def without_secrets(self) -> Traffic:
-        """Return a copy that is safe to store, without passwords or tokens in its URLs."""
-        parameters = {k: redact.address(v) if isinstance(v, str) else v for k, v in self.parameters.items()}
-        return msgspec.structs.replace(self, host=redact.address(self.host), parameters=parameters)
+        """Return a copy that is safe to store: without a password in its host, and without paths or their queries."""
+        return msgspec.structs.replace(self, host=redact.address(self.host), parameters={})
 
     def arguments(self) -> list[str]:
         """Return the command-line options of the user class and the shape."""

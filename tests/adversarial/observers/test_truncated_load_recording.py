@@ -2,20 +2,13 @@
 
 from __future__ import annotations
 
-import gzip
 from collections.abc import Callable
-from pathlib import Path
 
-import msgspec
 import pytest
 
-from evenkeel.base import profile as profiles
 from evenkeel.base.result.loads import Load as Result
-from evenkeel.chaos.load import catalogue, runner
 from evenkeel.chaos.load.recording import Recording
-from evenkeel.chaos.result import UNKNOWN
-
-RECORDED = Path(__file__).parents[2] / "chaos" / "load" / "recordings" / "apart.json.gz"
+from tests.chaos.load.test_evaluation import judged, load_recording
 
 
 def truncate_traffic_stats(recording: Recording) -> None:
@@ -29,10 +22,9 @@ def truncate_pod_samples(recording: Recording) -> None:
 
 
 def result_after(change: Callable[[Recording], None]) -> Result:
-    recording = msgspec.json.decode(gzip.decompress(RECORDED.read_bytes()), type=Recording, strict=False)
+    recording = load_recording("apart")
     change(recording)
-    result = Result(name="apart", variant="reference", verdict=UNKNOWN)
-    return runner.complete_result(result, catalogue.find_scenario("apart"), recording, profiles.load("lab"))
+    return judged(recording, "apart")
 
 
 @pytest.mark.parametrize(

@@ -10,25 +10,22 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.audit.catalogue import all_controls
-from evenkeel.audit.expect import Expect
+from evenkeel.audit.expect import Expect, NotMeasuredError
 from evenkeel.audit.plugin import CONTROL_KEY
+from evenkeel.audit.verdict import Outcome, compute_outcome
 from evenkeel.base import profile
 from evenkeel.base.result.loads import Load
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import catalogue, runner
 from evenkeel.chaos.load.own_service import FAILED_BELOW_TARGET
-from evenkeel.chaos.result import UNKNOWN
 from evenkeel.testing import Chaos
-from tests.chaos.load.test_evaluation import evaluate_metrics, load_recording
+from tests.chaos.load.test_evaluation import judged, load_recording
 from tests.chaos.load.test_lab_recordings import recording as lab_recording
 
 
 def replay(recording: str, monkeypatch: pytest.MonkeyPatch) -> Mock:
     def run(name: str, *_: object) -> Load:
-        started = Load(name=name, verdict=UNKNOWN)
-        return runner.complete_result(
-            started, catalogue.find_scenario(name), load_recording(recording), profile.load("lab")
-        )
+        return judged(load_recording(recording), name)
 
     monkeypatch.setattr(runner, "run", replayed := Mock(side_effect=run))
     return replayed
@@ -38,36 +35,40 @@ def new_request() -> Any:
     return Mock(node=Mock(stash={}, user_properties=[]), config=Mock(stash={}))
 
 
-def evaluate(control_id: str, request: Any) -> Expect:
+def evaluate(control_id: str, request: Any, workloads: Any = None) -> Outcome:
     control = request.node.stash[CONTROL_KEY] = all_controls()[control_id]
     expect = request.getfixturevalue.return_value = Expect()
-    control.function(Chaos(Settings(), request))
-    return expect
+    chaos = Chaos(Settings(app="shop/web", profile="lab"), request)
+    fixtures = {"chaos": chaos, "expect": expect, "workloads": workloads}
+    try:
+        control.function(*(fixtures[name] for name in signature(control.function).parameters))
+    except (AssertionError, NotMeasuredError) as error:
+        return compute_outcome(control, expect, error)
+    return compute_outcome(control, expect, None)
 
 
 @pytest.mark.parametrize("name", ["autoscaling", "apart", "manual-scaling", "rolling-update", "twice-the-pods"])
 def test_the_controls_of_a_load_test_pass_on_one_shared_run(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     run, request = replay(name, monkeypatch), new_request()
     for control in catalogue.find_scenario(name).controls:
-        expect = evaluate(control, request)
-        assert (expect.findings, expect.unknown_reasons, bool(expect.checked_counts)) == ([], [], True)
+        assert evaluate(control, request).verdict == "pass"
     assert run.call_count == 1
 
 
 @pytest.mark.parametrize(
     ("control", "default_variant"), [("ELA-03", ""), ("ELA-07", "holding"), ("ELA-08", ""), ("ELA-10", "idempotent")]
 )
-def test_a_control_names_figures_that_its_scenario_limits(control: str, default_variant: str) -> None:
-    found: dict[tuple[str, str], bool] = {}
+def test_a_control_asserts_on_figures_that_its_scenario_limits(
+    control: str, default_variant: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    policy = profile.Profile(budgets={"ELA-08": {"broken-circuit": 0.1}})  # the recorded breaker closed early
 
-    def load_test(name: str, variant: str = default_variant) -> Mock:
-        figures = evaluate_metrics(lab_recording(f"{name}-{variant}"), name)
-        limited = {figure.name for figure in figures if figure.budget is not None}
-        return Mock(expect_within_objectives=lambda *names: found.update({(variant, n): n in limited for n in names}))
+    def run(name: str, settings: Settings, variant: str, rates: None) -> Load:
+        return judged(lab_recording(f"{name}-{variant or default_variant}"), name, policy=policy)
 
-    function = all_controls()[control].function
-    function(*(Mock(load_test=load_test) for _ in signature(function).parameters))
-    assert set(found.values()) == {True}, found
+    monkeypatch.setattr(runner, "run", run)
+    outcome = evaluate(control, new_request())
+    assert outcome.verdict == "pass", outcome.reason
 
 
 def test_lost_requests_are_a_finding_of_a_control_and_fail_any_other_test(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -77,11 +78,12 @@ def test_lost_requests_are_a_finding_of_a_control_and_fail_any_other_test(monkey
         Chaos(Settings(), new_request()).load_test("manual-scaling")
 
 
-def test_a_figure_without_an_objective_meets_no_expectation(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_figure_without_an_objective_has_only_a_value(monkeypatch: pytest.MonkeyPatch) -> None:
     replay("apart", monkeypatch)
     outcome = Chaos(Settings(), new_request()).load_test("apart")
+    assert outcome.figure("neighbour-p99").value < 1
     with pytest.raises(pytest.fail.Exception):
-        outcome.expect_within_objectives("neighbour-p99")
+        assert outcome.figure("neighbour-p99").within_objective
 
 
 @pytest.mark.parametrize(("name", "rates"), [("apart", (1, 10)), ("autoscaling", (10, 1))])
@@ -110,14 +112,8 @@ def test_the_users_autoscaler_may_lose_only_requests_that_an_accepted_weakness_e
     recording.values |= values
     track, (start, _) = recording.subject, recording.span
     track.seconds = [replace(each, failed=int(each.t - start == failed_at_s)) for each in track.seconds]
-    started = Load(name="autoscaling", variant="probes", verdict=UNKNOWN)
-    result = runner.complete_result(started, catalogue.find_scenario("autoscaling"), recording, profile.load("lab"))
+    result = judged(recording, "autoscaling", "probes")
     monkeypatch.setattr(runner, "run", lambda *_: result)
     request, web = new_request(), Mock(kind="Deployment", namespace="shop")
     web.name = "web"
-    control = request.node.stash[CONTROL_KEY] = all_controls()["ELA-13"]
-    expect = request.getfixturevalue.return_value = Expect()
-    control.function(
-        Chaos(Settings(app="shop/web", profile="lab"), request), Mock(replicated_nonzero=lambda: [web]), expect
-    )
-    assert (bool(expect.findings), expect.unknown_reasons) == (fails, [])
+    assert evaluate("ELA-13", request, Mock(replicated_nonzero=lambda: [web])).verdict == ("fail" if fails else "pass")

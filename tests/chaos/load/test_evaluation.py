@@ -9,18 +9,18 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from evenkeel.base.result.loads import LoadMetric
+from evenkeel.base import profile
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.loads import Load, LoadMetric
+from evenkeel.chaos.checks.verdict import decide
+from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.load import catalogue
-from evenkeel.chaos.load.evaluation import Evaluation, verdict
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.judge import judge, record_of
+from evenkeel.chaos.load.recording import LoadHistory, Recording
 from evenkeel.chaos.load.sampler import PodSample, WorkloadSample
-from evenkeel.chaos.load.scaling_confirmation import (
-    NOT_CONFIRMED,
-    READY_AFTER,
-    READY_AT_PEAK,
-    READY_BEFORE,
-    ready_counts,
-)
+from evenkeel.chaos.load.scaling_confirmation import NOT_CONFIRMED
+from evenkeel.chaos.result import Verdict
 from evenkeel.kube.prometheus.series import Series
 
 FOLDER = Path(__file__).parent / "recordings"
@@ -54,6 +54,20 @@ def evaluate_metrics(
     return evaluation.figures
 
 
+def verdict(figures: list[LoadMetric]) -> Verdict:
+    return decide(record_of(figures)).verdict
+
+
+def history_of(recording: Recording, scenario: str, variant: str = "", policy: Profile | None = None) -> LoadHistory:
+    started = Load(name=scenario, variant=variant, verdict=Verdict.UNKNOWN)
+    return LoadHistory(experiment=started, policy=policy or profile.load("lab"), clock=Clock(), recording=recording)
+
+
+def judged(recording: Recording, scenario: str, variant: str = "", policy: Profile | None = None) -> Load:
+    history = history_of(recording, scenario, variant, policy)
+    return judge(history, history.policy)
+
+
 def map_samples(recording: Recording, change: Callable[[WorkloadSample], WorkloadSample], track: int = 0) -> Recording:
     recording.tracks[track].workload_samples = [change(sample) for sample in recording.tracks[track].workload_samples]
     return recording
@@ -65,7 +79,7 @@ def map_samples(recording: Recording, change: Callable[[WorkloadSample], Workloa
 @pytest.mark.parametrize("name", ["manual-scaling", "rolling-update", "autoscaling", "twice-the-pods", "apart"])
 def test_healthy_lab_recordings_pass(name: str) -> None:
     metrics = evaluate_recorded(name)
-    assert verdict(list(metrics.values()))[0] == "pass", metrics
+    assert verdict(list(metrics.values())) == "pass", metrics
     assert load_recording(name).inconclusive_reason == ""
 
 
@@ -135,15 +149,15 @@ def test_autoscaler_that_never_scales_fails() -> None:
 )
 def test_prometheus_must_see_the_scaling_that_the_api_showed(ready: tuple[int, ...], up: str, down: str) -> None:
     recording = load_recording("autoscaling")
-    recording.values |= dict(zip((READY_BEFORE, READY_AT_PEAK, READY_AFTER), ready, strict=True))
+    times = [recording.span[0] + offset_s for offset_s in (-90, -10, 30, 120)]
+    # The pods of long before the load confirm nothing.
+    recording.ready_in_prometheus = Series(labels={}, times=times, values=[9, *ready])
     metrics = metrics_by_name(recording, "autoscaling")
     assert (metrics["prometheus-up"].verdict, metrics["prometheus-down"].verdict) == (up, down)
 
 
 def test_scaling_without_prometheus_is_reported_as_not_confirmed() -> None:
     recording = load_recording("autoscaling")
-    for name in (READY_BEFORE, READY_AT_PEAK, READY_AFTER):
-        del recording.values[name]
     figure = metrics_by_name(recording, "autoscaling")["prometheus-up"]
     assert (figure.value, figure.budget, figure.what) == (None, None, NOT_CONFIRMED)
 
@@ -155,11 +169,6 @@ def test_new_pods_that_do_not_stay_ready_fail() -> None:
         recording, lambda each: msgspec.structs.replace(each, pods=each.pods[:2]) if each.at > crashed_at else each
     )
     assert metrics_by_name(recording, "autoscaling")["enough-pods"].verdict == "fail"
-
-
-def test_pods_from_before_the_load_do_not_confirm_scaling() -> None:
-    pods = Series(labels={}, times=[10, 90, 110, 200], values=[3, 2, 2, 2])
-    assert ready_counts(pods, peak_at=100) == {READY_BEFORE: 2, READY_AT_PEAK: 2, READY_AFTER: 2}
 
 
 def test_latency_that_stays_high_fails() -> None:
@@ -284,4 +293,20 @@ def test_empty_recording_never_passes() -> None:
         for track in empty.tracks:
             track.seconds = []
             track.workload_samples = []
-        assert verdict(list(metrics_by_name(empty, name).values()))[0] != "pass", name
+        assert verdict(list(metrics_by_name(empty, name).values())) != "pass", name
+
+
+def test_failures_count_only_if_the_generator_kept_up() -> None:
+    recording = load_recording("manual-scaling-careless")
+    assert judged(recording, "manual-scaling").verdict == "fail"
+    for second in recording.subject.seconds:
+        second.timer_lag_s = 1.0
+    assert judged(recording, "manual-scaling").verdict == "unknown"
+
+
+def test_failures_that_the_policy_of_the_run_accepted_do_not_pass_by_another() -> None:
+    recording = load_recording("autoscaling")
+    recording.values["ready-too-early"] = 1
+    next(second for second in recording.subject.seconds if second.t == recording.span[0] + 27).failed = 1
+    history = history_of(recording, "autoscaling")
+    assert [judge(history, policy).verdict for policy in (history.policy, Profile())] == ["pass", "unknown"]

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from evenkeel.chaos.load.evaluation import verdict
 from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import PodSample, WorkloadSample
 from evenkeel.chaos.load.seconds import TrafficStats
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN
-from tests.chaos.load.test_evaluation import evaluate_metrics
+from tests.chaos.load.test_evaluation import evaluate_metrics, verdict
 
 FAST, SLOW = 40, 140  # buckets: 7 ms and 0.9 s
 
@@ -51,7 +50,7 @@ GOOD_FRAGILE = traffic_stats(10, 0, 10, s500=2, s503=8)
 
 
 def overload_verdict(recording: Recording) -> str:
-    return verdict(evaluate_metrics(recording, "overload"))[0]
+    return verdict(evaluate_metrics(recording, "overload"))
 
 
 def test_overload_passes_if_excess_is_rejected_quickly_and_core_traffic_is_served() -> None:
@@ -98,7 +97,7 @@ def retries_verdict(**values: float) -> str:
     defaults = {"acknowledged": 100.0, "retried": 7.0, "given-up": 0.0, "lost": 0.0, "doubled": 0.0, "longest": 2.0}
     overrides = {key.replace("_", "-"): value for key, value in values.items()}
     recording = Recording(values={**defaults, **overrides})
-    return verdict(evaluate_metrics(recording, "retries"))[0]
+    return verdict(evaluate_metrics(recording, "retries"))
 
 
 def test_orders_stored_exactly_once_pass() -> None:

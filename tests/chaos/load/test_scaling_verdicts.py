@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from evenkeel.chaos.load.evaluation import verdict
 from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import PodSample, WorkloadSample
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN
-from tests.chaos.load.test_evaluation import evaluate_metrics
+from tests.chaos.load.test_evaluation import evaluate_metrics, verdict
 from tests.chaos.load.test_overload_and_retry_verdicts import SLOW, traffic_stats
 
 VERY_SLOW = 215  # a bucket: 36 s
@@ -32,7 +31,7 @@ def scale_to_zero_verdict(*, lost: int = 0, bucket: int = SLOW, pods_before: int
             TimelineMark(at=14.0 + recovered, kind="recovered", what=""),
         ],
     )
-    return verdict(evaluate_metrics(recording, "scale-to-zero"))[0]
+    return verdict(evaluate_metrics(recording, "scale-to-zero"))
 
 
 def test_service_that_scales_from_zero_on_the_first_request_passes() -> None:
@@ -59,7 +58,7 @@ def other_metrics_verdict(*samples: WorkloadSample, recovered: float | None = 80
         name="subject", seconds=[traffic_stats(20, 25, failed, s200=25)], workload_samples=list(samples)
     )
     recording = Recording(tracks=[service], marks=marks)
-    return verdict(evaluate_metrics(recording, "other-metrics"))[0]
+    return verdict(evaluate_metrics(recording, "other-metrics"))
 
 
 def test_service_that_scales_up_and_down_by_its_metric_passes() -> None:
@@ -84,7 +83,7 @@ def node_scaling_verdict(after: float, *marks: TimelineMark) -> str:
         marks=[TimelineMark(at=10.0, kind="load", what=""), *marks],
         values={"nodes-before": 3, "nodes-after": after},
     )
-    return verdict(evaluate_metrics(recording, "node-scaling"))[0]
+    return verdict(evaluate_metrics(recording, "node-scaling"))
 
 
 def test_node_added_for_an_unschedulable_pod_passes() -> None:

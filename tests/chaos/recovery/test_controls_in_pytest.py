@@ -5,14 +5,13 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
+from datetime import date, timedelta
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.result import PASS, Check, Result, Target
-from evenkeel.testing import Outcome
 
 PROJECT = """
 import pathlib, signal, pytest
@@ -30,6 +29,14 @@ def chaos():
 def audits():
     raise RuntimeError
 """
+LONG_OUTAGE = """
+from evenkeel.chaos.result import Check, Target
+
+targets = [Target(name="app", kind="app", verdict="fail", budget_s=1)]
+checks = [Check(name="restart", verdict="pass")]
+healthy = "2026-01-01T00:00:00.000Z"
+runner.run = lambda name, *_: Result(name=name, verdict="fail", healthy=healthy, targets=targets, checks=checks)
+"""
 INTERRUPTED = """
 def ends_in_order(name, *_):
     signal.signal(signal.SIGINT, lambda *_: None)
@@ -40,10 +47,10 @@ runner.run = ends_in_order
 """
 
 
-def run_controls(controls: str, conftest: str, settings: Settings, folder: Path) -> dict[str, Any]:
+def run_controls(controls: str, conftest: str, settings: Settings, folder: Path, policy: str = "") -> dict[str, Any]:
     (folder / "project.py").write_text(conftest)
     (folder / "policy.yaml").write_text(
-        "extends: lab\ninside: []\nbudgets: {F-01: {app: 9, api-read: 9, api-write: 9}}"
+        "extends: lab\ninside: []\nbudgets: {F-01: {app: 9, api-read: 9, api-write: 9}}\n" + policy
     )
     command = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "-pevenkeel.plugin", "-pproject"]
     command += ["--evenkeel", f"--kubeconfig={settings.kubeconfig}", "--context=fake", "--allow-disruption"]
@@ -68,22 +75,12 @@ def test_an_interrupted_experiment_is_reported_and_no_other_starts(settings: Set
     assert {control["verdict"] for control in run["controls"]} == {"unknown"}
 
 
-@pytest.mark.parametrize(
-    "expectation",
-    [
-        lambda outcome: outcome.expect_passed("takeover"),
-        lambda outcome: outcome.expect_passed("informational"),
-        lambda outcome: outcome.expect_outages_within_objectives("dns"),
-        Outcome.expect_recovery_in_prometheus,
-        Outcome.expect_no_failed_requests,
-    ],
-    ids=["no such check", "an informational check", "no such probe", "no Prometheus", "a failed request"],
-)
-def test_an_unmet_expectation_fails_a_test_that_is_no_control(expectation: Any) -> None:
-    app = Target(name="app", kind="app", verdict=PASS, budget_s=1, requests=100, failed=1)
-    checks = [Check(name="restart", verdict=PASS), Check(name="informational", verdict=PASS, affects_verdict=False)]
-    outcome = Outcome(Result(name="container-kill", verdict=PASS, targets=[app], checks=checks))
-    outcome.expect_passed("restart")
-    outcome.expect_outages_within_objectives("app")
-    with pytest.raises(pytest.fail.Exception):
-        expectation(outcome)
+@pytest.mark.integration(waits=True)
+def test_a_waived_violation_fails_no_assertion(settings: Settings, tmp_path: Path) -> None:
+    expires = date.today() + timedelta(days=9)
+    waiver = f"control: REC-02, match: '*target app', justification: it has only one replica, owner: shop, expires: {expires}"
+    run = run_controls("REC-02,REC-08", PROJECT + LONG_OUTAGE, settings, tmp_path, f"waivers: [{{{waiver}}}]")
+    assert [(control["verdict"], len(control["findings"])) for control in run["controls"]] == [
+        ("waived", 1),
+        ("fail", 1),
+    ]

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from evenkeel.audit import catalogue
+from evenkeel.chaos.result import PASS, Result
 from tests.chaos.recovery.seen_failing import (
     RECORDED,
     Recording,
@@ -26,8 +28,15 @@ def test_a_recorded_run_with_a_broken_set_up_still_fails_for_its_reason(recordin
 
 
 @pytest.mark.parametrize("recording", RECORDINGS.values(), ids=RECORDINGS)
-def test_a_control_names_only_what_its_faults_measure(recording: Recording) -> None:
-    assert [doubt.object for doubt in evaluate_recording(recording).doubts if "was not measured" in doubt.message] == []
+def test_a_control_asserts_only_on_what_its_faults_measure(recording: Recording) -> None:
+    outcome = evaluate_recording(replace(recording, results=list(map(as_passed, recording.results))))
+    assert outcome.verdict == "pass", outcome.reason
+
+
+def as_passed(result: Result) -> Result:
+    targets = [replace(target, verdict=PASS, failed=0) for target in result.targets]
+    checks = [replace(check, verdict=PASS) for check in result.checks]
+    return replace(result, verdict=PASS, targets=targets, checks=checks)
 
 
 @pytest.mark.parametrize("recording", RECORDINGS.values(), ids=RECORDINGS)

@@ -6,6 +6,7 @@ import gzip
 import json
 import zlib
 from pathlib import Path
+from typing import TypeVar
 
 import msgspec
 
@@ -16,13 +17,14 @@ from evenkeel.report.runs import write_atomically
 
 SUFFIX = ".history.json.gz"
 MAX_MIB = 128  # before compression; about a million calls
+HistoryT = TypeVar("HistoryT", bound=msgspec.Struct)
 
 
 class HistoryError(Exception):
     """A history can't be saved or loaded. The message names its file."""
 
 
-def save(history: History, path: Path) -> None:
+def save(history: msgspec.Struct, path: Path) -> None:
     """Write a history that only the user can read. Raises `HistoryError`, also if it has more than `MAX_MIB`."""
     content = json.dumps(msgspec.to_builtins(history), separators=(",", ":")).encode()
     if len(content) > MAX_MIB * MIB:
@@ -34,13 +36,18 @@ def save(history: History, path: Path) -> None:
 
 
 def load(path: Path) -> History:
+    """Read the history of a fault, as `load_as` does."""
+    return load_as(History, path)
+
+
+def load_as(kind: type[HistoryT], path: Path) -> HistoryT:
     """Read a history. Raises `HistoryError` if it is missing, too large, truncated, damaged or of another format."""
     try:
         with bounded_file.open_regular_file(path) as file, gzip.open(file) as unpacked:
             content = unpacked.read(MAX_MIB * MIB + 1)
         if len(content) > MAX_MIB * MIB:
             raise HistoryError(f"{path} is larger than {MAX_MIB} MiB, so Evenkeel has not written it")
-        return msgspec.convert(json.loads(content), History)
+        return msgspec.convert(json.loads(content), kind, str_keys=True)
     except msgspec.ValidationError as error:
         raise HistoryError(f"{path} has another format ({error}); use the Evenkeel that wrote it") from error
     except (gzip.BadGzipFile, EOFError, zlib.error, ValueError, RecursionError) as error:

@@ -189,7 +189,7 @@ def _evaluate_scale_up(recording: Recording, peak_end: float, sizes: list[int], 
         evaluation.add_figure(FAILED_BELOW_TARGET, f"{failed:g} requests failed below the CPU target", failed, 0)
     description = f"at most {max(sizes)} pods were asked for, and {final} in the end"
     evaluation.add_figure("overshoot", description, max(sizes) - final, 2, unit="pods")
-    scaling_confirmation.evaluate_scale_up(recording, evaluation)
+    scaling_confirmation.evaluate(recording, evaluation, "up")
 
 
 def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, evaluation: Evaluation) -> None:
@@ -208,7 +208,7 @@ def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, 
         evaluation.add_figure("shrunk", description, None, total_s(waits), unit="s")
     else:
         evaluation.add_duration("shrunk", f"it was back at {min_replicas} pods", peak_end, shrunk_at, waits)
-        scaling_confirmation.evaluate_scale_down(recording, evaluation)
+        scaling_confirmation.evaluate(recording, evaluation, "down")
     evaluation.add_errors("error-ratio", track, peak_end, prefix="while it scaled down: ", ratio=True)
     _waive_accepted_errors(recording, evaluation, peak_end)
     turns = track.direction_changes(peak_start)

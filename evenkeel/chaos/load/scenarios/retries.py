@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from typing import Any
 
+from evenkeel.base.confidentiality import private_files
 from evenkeel.chaos.load import operations
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
@@ -43,6 +44,7 @@ class Retries(LoadScenario):
         context.wait_until_serving(path="/healthz")
         fail_node = context.variant == "idempotent" and context.can_inject("F-04")
         hold_s = NODE_FAULT_DURATION_S if fail_node else POD_FAULTS_DURATION_S
+        context.record_directory.mkdir(mode=private_files.DIRECTORY_MODE, parents=True)
         ledger = context.record_directory / LEDGER_FILE
         locust = context.start_traffic(
             ORDERS_SERVICE,

@@ -1,0 +1,148 @@
+"""Judges a load test by a policy. This reads no clock, cluster or Prometheus, so it can be repeated later.
+
+history + policy → figures → allowance for a starved machine → record → `verdict.decide`
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.loads import Load, LoadEvent, LoadMetric
+from evenkeel.chaos.checks import locust_requests, starvation, verdict
+from evenkeel.chaos.checks.record import ExperimentRecord
+from evenkeel.chaos.clients.traffic import objectives, outages
+from evenkeel.chaos.load import catalogue
+from evenkeel.chaos.load.evaluation import Evaluation, explain
+from evenkeel.chaos.load.recording import LoadHistory
+from evenkeel.chaos.load.series import to_series
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target, Verdict, outage_text
+from evenkeel.model.impact.outage_limit import OutageLimit, ServiceClass, allowed_outage
+
+
+def judge(history: LoadHistory, policy: Profile) -> Load:
+    """Return the result of a load test. It has figures only if the scenario ran to its end."""
+    scenario = catalogue.all_scenarios()[history.experiment.name]
+    control, recording, record = scenario.controls[0], history.recording, history.record
+    origin = recording.time_origin
+    series = [to_series(track, origin) for track in recording.tracks]
+    evaluation = Evaluation(control, policy.budgets)
+    figures = []
+    if not (record.problems or record.not_applicable):
+        scenario.evaluate(recording, evaluation)
+        series[0].latency_target_s = evaluation.latency_target_s
+        figures = [*evaluation.figures, *_user_figures(history, policy, control)]
+        if contention := starvation.contention(history.cpu_usage):
+            figures = [_unless_starved(figure, contention) for figure in figures]
+        record = record_of(figures, recording.inconclusive_reason)
+    if policy is not history.policy and any(figure.verdict is Verdict.WAIVED for figure in figures):
+        waived = "the run's own policy accepted failed requests; run the load test again with this one"
+        record = replace(record, problems=(*record.problems, waived))
+    decision = verdict.decide(record)
+    marks = sorted([*recording.marks, *evaluation.marks], key=lambda mark: mark.at)
+    return replace(
+        history.experiment,
+        verdict=decision.verdict,
+        reason=f"all {len(record.checks)} within their limits" if decision.verdict == PASS else decision.reason,
+        metrics=figures,
+        series=series,
+        time_origin=history.clock.format_timestamp(origin) if series else None,
+        events=[LoadEvent(t_s=round(mark.at - origin, 2), kind=mark.kind, what=mark.what) for mark in marks],
+    )
+
+
+def record_of(figures: Sequence[LoadMetric], inconclusive_reason: str = "") -> ExperimentRecord:
+    """Return the record of a completed scenario, with a check for each figure that has a limit.
+
+    A failure in an inconclusive recording may be the generator's own, so it is not held against the service.
+    """
+    checks = tuple(
+        Check(
+            name=figure.name,
+            subject=figure.control,
+            verdict=UNKNOWN if inconclusive_reason and figure.verdict == FAIL else figure.verdict,
+            message=explain(figure),
+        )
+        for figure in figures
+        if figure.budget is not None
+    )
+    problems = (inconclusive_reason,) if inconclusive_reason else ()
+    return ExperimentRecord(
+        injected=True, proven=True, healthy=True, needs_limit=not checks, problems=problems, checks=checks
+    )
+
+
+def request_limit(policy: Profile, control: str) -> OutageLimit:
+    """Return the longest outage that a request of the user's locustfile may have during a load test."""
+    return allowed_outage(policy, control, ServiceClass(), override_s=policy.traffic.max_outage_s)
+
+
+def _unless_starved(figure: LoadMetric, contention: starvation.Contention) -> LoadMetric:
+    missed_time_limit = figure.verdict == FAIL and figure.unit == "s" and not figure.at_least
+    if missed_time_limit and figure.value is not None and contention.explains_delay(figure.value, figure.budget or 0.0):
+        return replace(figure, verdict=UNKNOWN, why=f"the machine was starved: {contention}")
+    return figure
+
+
+def _user_figures(history: LoadHistory, policy: Profile, control: str) -> Iterator[LoadMetric]:
+    """Yield the figures of the user's locustfile and of the policy's objectives."""
+    if history.locust is not None:
+        period = outages.Period(start=history.began, end=history.ended, format_timestamp=history.clock.format_timestamp)
+        limit_s = request_limit(policy, control).seconds
+        targets, check = locust_requests.evaluate(history.locust, period, limit_s, policy.traffic.observe_only)
+        for target in targets:
+            yield from _request_figures(target, control)
+        yield _locust_figure(check, control)
+    for objective in policy.objectives:
+        yield _objective_figure(objectives.evaluate(objective, history.objectives), control)
+
+
+def _request_figures(target: Target, control: str) -> Iterator[LoadMetric]:
+    yield LoadMetric(
+        control=control,
+        name=f"outage of {target.name}",
+        what=f"{target.name}: longest outage {outage_text(target)}, {target.failed} of {target.requests} failed",
+        value=target.affected_s,
+        budget=target.budget_s,
+        why=target.reason,
+        verdict=target.verdict,
+    )
+    latency = target.latency.during
+    if latency.p99_s is not None:
+        yield LoadMetric(
+            control=control,
+            name=f"p99 of {target.name}",
+            what=f"{target.name}: p50 {latency.p50_s:.3f} s, p99 {latency.p99_s:.3f} s, max {latency.max_s:.3f} s",
+            value=latency.p99_s,
+            verdict=PASS,
+        )
+
+
+def _locust_figure(check: Check, control: str) -> LoadMetric:
+    """Only a figure with a limit counts in the verdict, so a Locust that did not keep working gets one."""
+    worked = check.verdict == PASS
+    return LoadMetric(
+        control=control,
+        name=check.name,
+        what=check.message,
+        value=0 if worked else None,
+        budget=None if worked else 0,
+        unit="problems",
+        verdict=PASS if worked else UNKNOWN,
+    )
+
+
+def _objective_figure(outcome: objectives.Outcome, control: str) -> LoadMetric:
+    objective = outcome.objective
+    return LoadMetric(
+        control=control,
+        name=f"objective {objective.name}",
+        what=f"{objective.name}: {outcome.description}",
+        value=outcome.worst,
+        budget=objective.limit,
+        unit="",
+        at_least=objective.min is not None,
+        verdict=outcome.verdict,
+    )
