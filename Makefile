@@ -138,12 +138,12 @@ test-unit: $(READY) prober
 	EVENKEEL_UNIT_TESTS=1 $(PYTHON_HERE) -m pytest tests -q -n logical --dist loadfile \
 	-m "not (integration or timed or lab or nightly or kind)" $(ARGS)
 
-# The lab is built in the CPU time that the first phases leave idle. `setup` waits for that build, or repeats a failed one
-# to show its error. A phase of tests that fails does not stop the later ones.
+# The quickest tests come first. The lab is built in the CPU time that they leave idle. `setup` waits for that build, or
+# repeats a failed one to show its error. A phase of tests that fails does not stop the later ones.
 test: $(READY)
 	@set -m; nice -n 19 $(MAKE) --no-print-directory artifacts </dev/null >/dev/null 2>&1 & set +m; \
 	trap 'kill -INT %1 2>/dev/null || true' EXIT; \
-	status=0; times=; for phase in lint prober test-waiting test-timed setup test-lab test-computing; do \
+	status=0; times=; for phase in lint prober test-unit test-computing test-waiting test-timed setup test-lab; do \
 	began=$$SECONDS; outcome=passed; $(MAKE) --no-print-directory $$phase || { outcome=FAILED; status=1; }; \
 	times+=$$(printf '\n%-15s %5d s  %s' $$phase $$((SECONDS - began)) $$outcome); \
 	[[ $$outcome = passed || $$phase = test-* ]] || break; done; \
@@ -158,7 +158,7 @@ CPUS := $$($(PYTHON_HERE) -c 'from evenkeel.base.cpus import usable_cpus; print(
 
 # The tests of a file stay together, because they share its servers. The extra worker uses the CPU while others wait.
 test-computing: $(READY) prober
-	$(PHASE) tests -m "$(NO_CLUSTER) and not timed and not $(WAITS)" -n $$(($(CPUS) + 1)) --dist loadfile $(ARGS)
+	$(PHASE) tests -m "$(NO_CLUSTER) and integration and not timed and not $(WAITS)" -n $$(($(CPUS) + 1)) --dist loadfile $(ARGS)
 
 # Two to a CPU leave it some idle time. A prober that waits 0.25 s for a CPU makes its experiment `unknown`.
 test-waiting: $(READY) prober

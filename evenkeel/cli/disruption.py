@@ -9,8 +9,6 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from evenkeel.base.result.base_types import Verdict
-from evenkeel.base.result.verdict import exit_code_for
 from evenkeel.cli import options
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
 
@@ -132,9 +130,3 @@ def record_dependencies(settings: Settings, result: Result) -> None:
     path = settings.dependencies_path
     if measurements.record(path, result.dependencies):
         print_stderr(f"recorded in {path}; commit it, so that audits use it")
-
-
-def exit_for_verdicts(verdicts: Collection[Verdict], *, interrupted: bool = False) -> None:
-    """Exit with code 2 if interrupted, 1 if a verdict is `fail`, and 5 if one is `unknown` or none applies."""
-    if code := exit_code_for(verdicts, interrupted=interrupted):
-        raise typer.Exit(code)

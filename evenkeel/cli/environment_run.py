@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import msgspec
@@ -228,7 +230,12 @@ class _EnvironmentRun:
     def _run_suites(
         self, title: str, values: Mapping[str, Any], layers: Sequence[str], folders: Sequence[Path] = ()
     ) -> None:
-        session = run_session.run([*options.to_arguments(**values), "--capture=no"], layers, folders)
+        with TemporaryDirectory() as directory:  # of the session's own report, only the histories are kept
+            arguments = options.to_arguments(**{**values, "run_dir": directory})
+            session = run_session.run([*arguments, "--capture=no"], layers, folders)
+            if session.writer is not None and self.writer.directory is not None:
+                for name in runs.sample_files(session.writer.run, Path(directory)):
+                    shutil.move(Path(directory, name), self.writer.directory / name)
         if skipped := session.progress.skipped_tests:
             self._note(f"These tests were skipped: {join_truncated(skipped)}.")
         if session.writer is not None:

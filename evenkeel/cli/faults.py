@@ -3,25 +3,26 @@
 from __future__ import annotations
 
 import sys
+from pathlib import Path
 from typing import Annotated
 
 import msgspec
 import typer
 
+from evenkeel.base.result.model import Experiment, State
 from evenkeel.base.result.services import best_by_name, missing
-from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED
+from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED, exit_code_for
 from evenkeel.cli import options
 from evenkeel.cli.disruption import (
     EDGE_OPTIONS,
     EXPERIMENT_OPTIONS,
     DryRun,
     Settings,
-    exit_for_verdicts,
     experiment_session,
     record_dependencies,
     with_settings,
 )
-from evenkeel.cli.output import exit_with_error, print_json, print_stderr, wrap_to_terminal
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_stderr, wrap_to_terminal
 
 
 @with_settings(EXPERIMENT_OPTIONS | options.APP | EDGE_OPTIONS)
@@ -90,7 +91,26 @@ def run_faults(
     if advice := services.policy_advice(probed):
         print_stderr(f"\n{advice}")
     verdicts = {result.verdict for result in results} | {service.verdict for service in missing(probed)}
-    exit_for_verdicts(verdicts, interrupted=interrupted)
+    code = exit_code_for(verdicts, interrupted=interrupted)
+    if settings.run_directory:
+        _write_run(settings, results, State.INTERRUPTED if interrupted else State.FINISHED, code)
+    raise typer.Exit(code)
+
+
+def _write_run(settings: Settings, results: list[Experiment], state: State, code: int) -> None:
+    """Write run.json and the reports beside the histories."""
+    from evenkeel.audit.header import profile_header
+    from evenkeel.report import origin
+    from evenkeel.report.writer import Header, RunWriter
+
+    cluster = settings.open_cluster()
+    with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
+        writer = RunWriter(Path(settings.run_directory), origin.collect())
+        facts = {"name": cluster.name, "provider": cluster.provider}
+        writer.set_header(Header(facts, profile_header(settings.load_profile())))
+        writer.run.experiments = results
+        writer.finish(state, code)
+    print_stderr(f"Report: {writer.report_path}")
 
 
 def _wrap_if_terminal(text: str) -> str:

@@ -86,8 +86,7 @@ def measure(plan_run: PlanRun, writer: RunWriter) -> tuple[int, str]:
             stop_reason = "the cluster keeps the probe pods out; see the warning"
     with exit_on_error(OSError, hint=WRITE_HINT):
         planned = _add_results(writer, plan_run, plan_run.untested(stop_reason))
-    scope = plan_run.scope
-    problems = [*writer.run.problems, *plan_run.problems]
+    scope, problems = plan_run.scope, writer.run.problems
     return exit_status(planned, writer.run.experiments, problems, named=bool(scope.columns), interrupted=interrupted)
 
 
@@ -133,7 +132,7 @@ def _add_results(writer: RunWriter, plan_run: PlanRun, untested: list[Untested])
     findings = plan_run.findings
     notes = prove_text.notes(findings, plan_run.observations.gaps if plan_run.observations else [])
     planned = findings.plan_result(untested, [*plan_run.problems, *notes])
-    planned = replace(planned, services=plan_run.services())
+    planned = replace(planned, services=plan_run.services(), left_broken=plan_run.problems)
     writer.run.experiments = findings.experiments
     writer.run.matrix = findings.with_measurements(plan_run.estimates.matrix)
     writer.run.plan = planned
@@ -185,7 +184,7 @@ def exit_status(
     failures = [f"{count(len(to_fix), 'weakness')} confirmed"] if to_fix else []
     failures += [_failure(each) for each in results if each.verdict is FAIL and not prove_text.has_weakness(each)]
     omission = untested_reason(planned.untested, named=named) or _no_verdict_reason(planned, results)
-    omission = omission or next(iter(problems), "") or services.exit_reason(planned.services)
+    omission = omission or next(iter([*problems, *planned.left_broken]), "") or services.exit_reason(planned.services)
     verdicts = [*(each.verdict for each in results), *(each.verdict for each in planned.tested)]
     code = exit_code_for(verdicts, evaluated=not omission, interrupted=interrupted)
     reasons = {

@@ -11,10 +11,9 @@ import typer
 
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.inputs import work_tree
-from evenkeel.base.wording import join_truncated
 from evenkeel.cli import evidence, history, metrics
 from evenkeel.cli.options import Output, ShowAll, output_option, split_list
-from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr, wrap_to_terminal
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
 from evenkeel.report import runs
 
 app = typer.Typer(name="report", no_args_is_help=True, help="Show, compare and export the results of runs.")
@@ -188,30 +187,9 @@ def judge(
 
     The run's files stay as they are. Exit codes: 1 a fault fails, 4 a history is damaged, 5 a fault has no verdict.
     """
-    from evenkeel.base.profile import ProfileError
-    from evenkeel.base.result import verdict
-    from evenkeel.base.result.model import State, Verdict
-    from evenkeel.base.result.services import best_by_name
-    from evenkeel.chaos.experiment.conclusion.history_file import HistoryError
-    from evenkeel.chaos.experiment.replay import replay
-    from evenkeel.chaos.load.replay import replay_loads
-    from evenkeel.cli.chaos_text import verdict_text
-    from evenkeel.report import services
+    from evenkeel.cli import judge_runner
 
-    with exit_on_error(runs.NoRunError, HistoryError, ProfileError):
-        file = runs.find_run_file(run)
-        saved = runs.read_run(file)
-        results = [*replay(saved, file.parent, policy), *replay_loads(saved, file.parent, policy)]
-    text = "\n".join(map(verdict_text, results)) or "The run has no faults."
-    print_result(results, wrap_to_terminal(text), json=output == "json")
-    omission = services.exit_reason(best_by_name(service for result in results for service in result.services))
-    if failed := [control.id for control in saved.controls if control.verdict is Verdict.FAIL]:
-        omission = f"{join_truncated(failed)} failed in the run, and controls are not judged again"
-    if saved.state is not State.FINISHED:
-        omission = "the run did not come to its end"
-    if omission:
-        print_stderr(wrap_to_terminal(f"Incomplete: {omission}."))
-    raise typer.Exit(verdict.exit_code_for((result.verdict for result in results), evaluated=not omission))
+    raise typer.Exit(judge_runner.execute(run, policy, json=output == "json"))
 
 
 app.command()(history.history)

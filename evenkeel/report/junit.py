@@ -53,7 +53,11 @@ def render(run: Run) -> str:
         suites["run"] = [
             Case("the run came to its end", 0.0, "error", run.state.value, wording.headline(run)),
         ]
-    return str(page.render_fragment("junit.xml.j2", run=run, suites=suites, teams=teams.totals([run])))
+    return str(
+        page.render_fragment(
+            "junit.xml.j2", run=run, suites=suites, weaknesses=weaknesses.of_run(run), teams=teams.totals([run])
+        )
+    )
 
 
 def _plan_cases(found: weaknesses.Weaknesses) -> list[Case]:

@@ -95,9 +95,11 @@ def _saved_histories_give_the_live_result(monkeypatch: pytest.MonkeyPatch) -> No
     """Make each experiment of these tests also a test of the file format."""
     save = history_file.save
 
-    def save_and_compare(history: History, path: Path) -> None:
+    def save_and_compare(history: msgspec.Struct, path: Path) -> None:
         save(history, path)
-        live, saved = (judge(copy, copy.policy).result() for copy in (history, history_file.load(path)))
-        assert msgspec.json.decode(msgspec.json.encode(saved)) == msgspec.json.decode(msgspec.json.encode(live))
+        loaded = history_file.load(path, type(history))
+        if isinstance(history, History):
+            live, saved = (judge(copy, copy.policy).result() for copy in (history, loaded))
+            assert msgspec.json.decode(msgspec.json.encode(saved)) == msgspec.json.decode(msgspec.json.encode(live))
 
     monkeypatch.setattr(history_file, "save", save_and_compare)

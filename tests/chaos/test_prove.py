@@ -27,7 +27,7 @@ from evenkeel.report import runs
 from evenkeel.report.plan import describe_weakness
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.prove.applications import application, cell, service
-from tests.chaos.prove.trials import Failing, Rehearsal, requests, trial
+from tests.chaos.prove.trials import Failing, Rehearsal, concluded, requests, trial
 from tests.report.measurements import ONE_THIRD, experiment, target
 
 UPGRADE = Cell(scenario=Scenario.UPGRADE, effect=Effect.OK)
@@ -37,7 +37,7 @@ NODE_FAILURE = PlannedFault(Scenario.NODE, ("a",), (Subject("shop/cart", Scenari
 
 def findings_of(result: Experiment) -> Findings:
     findings = Findings()
-    findings.add(SHOP, NODE_FAILURE, result, trial(NODE_FAILURE, requests("shop/cart")))
+    findings.add(SHOP, NODE_FAILURE, concluded(result), trial(NODE_FAILURE, requests("shop/cart")))
     return findings
 
 
@@ -115,7 +115,7 @@ def test_a_cell_over_its_limit_fails_although_its_estimate_is_confirmed(
     result = experiment(target(4, budget_s=5))
     findings = Findings()
     fault = PlannedFault(Scenario.NODE, ("a",), planned)
-    findings.add(application(service("shop/cart", estimate)), fault, result, trial(fault))
+    findings.add(application(service("shop/cart", estimate)), fault, concluded(result), trial(fault))
     verdicts = {each.verdict for each in findings.experiments} | {each.verdict for each in findings.tested.values()}
     assert verdicts == {Verdict.FAIL if fails else Verdict.PASS}
     assert (exit_code(findings) == 1) is fails

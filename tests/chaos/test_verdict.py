@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery, Response
 from evenkeel.chaos.checks.record import ExperimentRecord, Stop
 from evenkeel.chaos.checks.summary import Conclusion
-from evenkeel.chaos.checks.verdict import decide, with_checks
+from evenkeel.chaos.checks.verdict import decide
 from evenkeel.chaos.experiment import run
 from evenkeel.chaos.history import node_replacement
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, checked
@@ -159,15 +159,18 @@ def test_a_starved_experiment_is_repeated_and_audited_once(
 
 
 @pytest.mark.parametrize(
-    ("before", "check", "after", "reason"),
+    ("facts", "weakness", "expected"),
     [
-        (PASS, checked("later", None, "new"), UNKNOWN, "new"),
-        (UNKNOWN, checked("later", False, "new"), FAIL, "new; old"),
-        (FAIL, checked("later", None, "new"), FAIL, "old"),
-        (NOT_APPLICABLE, checked("later", True, "new"), NOT_APPLICABLE, "old"),
-        (PASS, Check(name="note", verdict=FAIL, affects_verdict=False), PASS, "old"),
+        ({}, UNKNOWN, UNKNOWN),
+        ({}, Verdict.WAIVED, Verdict.WAIVED),
+        ({"problems": ("a gap",)}, FAIL, FAIL),
+        ({"problems": ("a gap",)}, Verdict.WAIVED, UNKNOWN),
+        ({"healthy": False}, Verdict.WAIVED, FAIL),
+        ({"healthy": False, "has_explained_health": True}, Verdict.WAIVED, Verdict.WAIVED),
+        ({"checks": (checked("data", False, ""),), "has_explained_outages": True}, Verdict.WAIVED, FAIL),
+        ({"inner": (ExperimentRecord(),)}, Verdict.WAIVED, UNKNOWN),
     ],
 )
-def test_a_later_check_never_improves_a_verdict(before: Verdict, check: Check, after: Verdict, reason: str) -> None:
-    joined = with_checks(Result(name="pod-kill", verdict=before, reason="old"), [check])
-    assert (joined.verdict, joined.reason, joined.checks) == (after, reason, [check])
+def test_a_weakness_decides_only_what_it_explains(facts: dict[str, Any], weakness: Verdict, expected: Verdict) -> None:
+    ended = ExperimentRecord(injected=True, proven=True, healthy=True, needs_limit=False)
+    assert decide(replace(ended, weaknesses=(Check(name="restarts", verdict=weakness),), **facts)).verdict == expected

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator
-from contextlib import contextmanager
+from collections.abc import Collection
 from pathlib import Path
 
 import pytest
 
 from evenkeel.lab.lab import Lab
 from tests.lab import incidents, team
-from tests.lab.example import kubectl
 from tests.lab.incidents import CAUSES, IN_BOTH_VARIANTS
 from tests.lab.incidents.proving import failed_tests, prove
 
@@ -28,22 +26,6 @@ GROUPS = {  # two cores carry about five cases
     ),
     "clients": ("haproxy-hard-stop", "logins-kept-in-memory", "no-timeout-after-node-loss", "worker-loses-job"),
 }
-BUSY_PODS = """
-apiVersion: apps/v1
-kind: DaemonSet
-metadata: {name: busy}
-spec:
-  selector: {matchLabels: {app: busy}}
-  template:
-    metadata: {labels: {app: busy}}
-    spec:
-      terminationGracePeriodSeconds: 1
-      containers:
-        - name: busy
-          image: localhost/incident-tools:1
-          command: [sh, -c, "for each in 1 2 3 4 5 6; do (while :; do :; done) & done; sleep 1800"]
-          resources: {requests: {cpu: 500m}}
-"""
 
 
 @pytest.fixture(autouse=True)
@@ -78,19 +60,9 @@ def test_only_the_broken_variants_have_their_weakness_and_fail_its_test(
         assert failed_with_least_rights(lab, fixed, tests, account) == set()
 
 
-@contextmanager
-def overloaded(lab: Lab) -> Iterator[None]:
-    kubectl(lab, "apply", "-ndefault", manifest=BUSY_PODS)
-    try:
-        kubectl(lab, "rollout", "status", "daemonset/busy", "-ndefault")
-        yield
-    finally:
-        kubectl(lab, "delete", "daemonset/busy", "-ndefault", "--cascade=foreground")
-
-
 def test_an_overloaded_cluster_blames_no_healthy_service(lab: Lab, tmp_path: Path) -> None:
     cases = GROUPS["calls"]
-    with incidents.installed(lab, cases, "fixed"), overloaded(lab):
+    with incidents.installed(lab, cases, "fixed"), incidents.overloaded(lab):
         proof = prove(tmp_path / "run", cases, "pod,rollout", time="8m")
     assert any(each.injected for each in proof.run.experiments), proof.output
     assert (proof.plan.weaknesses, proof.plan.unconfirmed) == ([], []), proof.output

@@ -122,9 +122,10 @@ class PlanResult(Struct, kw_only=True, frozen=True):
     weaknesses: Annotated[list[Weakness], Meta(description="those that a repetition of the fault confirmed")] = []
     unconfirmed: Annotated[list[Weakness], Meta(description="those that were seen once")] = []
     notes: Annotated[list[str], Meta(description="limits of the run, and estimates that were wrong")] = []
+    left_broken: Annotated[list[str], Meta(description="those of the notes that say what could not be repaired")] = []
 
     @property
     def complete(self) -> bool:
-        """Whether nothing was left out that the run should have tested, and no suspicion was left open."""
+        """Whether nothing was left out that the run should have tested, and nothing was left open or broken."""
         is_missing = any(each.omission in (Omission.REFUSED, Omission.NOT_MEASURED) for each in self.untested)
-        return not is_missing and not self.unconfirmed
+        return not is_missing and not self.unconfirmed and not self.left_broken

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.loads import Load, LoadEvent, LoadMetric
 from evenkeel.chaos.checks import locust_requests, starvation, verdict
+from evenkeel.chaos.checks.history import unapplied
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.load import catalogue
@@ -40,7 +41,7 @@ def judge(history: LoadHistory, policy: Profile) -> Load:
     if policy is not history.policy and any(figure.verdict is Verdict.WAIVED for figure in figures):
         waived = "the run's own policy accepted failed requests; run the load test again with this one"
         record = replace(record, problems=(*record.problems, waived))
-    decision = verdict.decide(record)
+    decision = verdict.decide(replace(record, problems=(*record.problems, *unapplied(history.client_keys, policy))))
     marks = sorted([*recording.marks, *evaluation.marks], key=lambda mark: mark.at)
     return replace(
         history.experiment,

@@ -178,6 +178,7 @@ class LoadHistory(msgspec.Struct, kw_only=True, tag_field="format", tag="evenkee
 
     experiment: Load
     policy: Profile
+    client_keys: Mapping[str, int] = {}
     clock: Clock
     record: ExperimentRecord = ExperimentRecord()  # why the scenario did not run to its end, if so
     began: float = 0.0

@@ -10,11 +10,10 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base import progress
-from evenkeel.base.confidentiality import private_files
 from evenkeel.base.result.loads import Load as Result
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
-from evenkeel.chaos.checks.history import judging_keys
+from evenkeel.chaos.checks.history import client_keys, judging_keys
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
@@ -113,7 +112,12 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         started=timestamp(time.time()),
     )
     traffic_preflight.check(settings)
-    history = LoadHistory(experiment=result, policy=judging_keys(block.run.profile), clock=block.run.clock)
+    history = LoadHistory(
+        experiment=result,
+        policy=judging_keys(block.run.profile),
+        client_keys=client_keys(block.run.profile),
+        clock=block.run.clock,
+    )
     history.cpu_usage.append(cluster.cpu_usage())
     try:
         if not (variant == OWN_SERVICE_VARIANT or cluster.confined_to):  # the block refuses a confined run
@@ -162,7 +166,6 @@ def _save(history: LoadHistory, settings: Settings) -> None:
     name = f"{history.experiment.name}-{secrets.token_hex(3)}{history_file.SUFFIX}"
     try:
         if settings.run_directory:
-            Path(settings.run_directory).mkdir(mode=private_files.DIRECTORY_MODE, parents=True, exist_ok=True)
             history_file.save(history, Path(settings.run_directory, name))
             history.experiment.history = name
     except history_file.HistoryError as error:

@@ -105,7 +105,7 @@ class Findings:
         return list(dict.fromkeys([*self.suspected, *new]))
 
     def with_lessons(self, application: Application) -> Application:
-        """Return the application with what this run has shown about its calls."""
+        """Return the application with what is known of its calls. Each overload halves what may start at once."""
         breaking = {
             (each.service, each.dependency) for each in self.weaknesses if each.kind is WeaknessKind.NO_RECOVERY
         }
@@ -113,7 +113,9 @@ class Findings:
             dataclasses.replace(call, serves=self._served.get(call.ends, ""), breaks_caller=call.ends in breaking)
             for call in application.calls
         ]
-        return dataclasses.replace(application, calls=calls)
+        return dataclasses.replace(
+            application, calls=calls, max_starts=max(1, application.max_starts >> self.overloads)
+        )
 
     def with_measurements(self, estimates: Matrix) -> Matrix:
         """Return the matrix in which each tested cell is as it was at its worst fault, and none is better."""

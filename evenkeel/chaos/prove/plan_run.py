@@ -120,7 +120,7 @@ class PlanRun:
 
     @property
     def application(self) -> Application:
-        """The application with all that the run has learned. Each overload halves what may start at once."""
+        """The application with all that the run has learned."""
         application = self.findings.with_lessons(self.estimates.application)
         services = {
             name: dataclasses.replace(
@@ -128,11 +128,9 @@ class PlanRun:
             )
             for name, each in application.services.items()
         }
-        max_starts = max(1, application.max_starts >> self.findings.overloads)
         return dataclasses.replace(
             application,
             services=services,
-            max_starts=max_starts,
             unavailable=self._replanner.unavailable,
             clients=self._traffic.clients,
         )

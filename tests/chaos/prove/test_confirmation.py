@@ -9,12 +9,12 @@ from collections.abc import Callable
 from datetime import date
 from itertools import permutations
 from typing import Any
-from unittest.mock import Mock
 
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.base.profile.baseline import Baseline, Debt, Impact, ServiceEntry
+from evenkeel.base.profile.acceptance import Acceptance
+from evenkeel.base.profile.baseline import Baseline, FindingEntry, Impact, ServiceEntry
 from evenkeel.base.result.dependency_outcomes import Response
 from evenkeel.base.result.matrix import Effect, Matrix, Scenario
 from evenkeel.base.result.measurement import measured_cell
@@ -25,7 +25,6 @@ from evenkeel.chaos.clients.prober.sample import Outcome
 from evenkeel.chaos.prove.coverage import Caveat
 from evenkeel.chaos.prove.findings import MAX_ATTEMPTS, Findings
 from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
-from evenkeel.chaos.prove.plan_run import PlanRun
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.cli import prove_text
@@ -33,6 +32,7 @@ from tests.chaos.prove.applications import FAULTS, application, cell, outage, se
 from tests.chaos.prove.trials import (
     Failing,
     Rehearsal,
+    concluded,
     fault,
     hanging,
     health_checks,
@@ -181,20 +181,13 @@ def test_an_overloaded_fault_that_only_shows_a_known_weakness_is_not_discarded()
     run = Rehearsal(ALONE, ROLLOUT).run(shows(requests(WEB, BLIP)))
     again = trial(run.faults[0], requests(WEB, BLIP), cpu_wait=1)
     result = result_of(ALONE, again, verdict=Verdict.FAIL, healthy="2026-01-31T09:30:30Z")
-    run.findings.add(ALONE, again.fault, result, again)
+    run.findings.add(ALONE, again.fault, concluded(result), again)
     assert (run.findings.overloads, run.findings.experiments[-1].verdict) == (0, Verdict.FAIL)
 
 
 def test_each_overload_halves_what_may_start_at_once() -> None:
-    plan_run = PlanRun.__new__(PlanRun)
-    plan_run._replanner = Mock(unavailable={})
-    plan_run._traffic = Mock()
-    plan_run.estimates = Mock(application=dataclasses.replace(PAIR, max_starts=4))
-    plan_run._start_s, plan_run._stop_s = {}, {}
-    starts = []
-    for overloads in range(4):
-        plan_run.findings = Findings(overloads=overloads)
-        starts.append(plan_run.application.max_starts)
+    shop = dataclasses.replace(PAIR, max_starts=4)
+    starts = [Findings(overloads=overloads).with_lessons(shop).max_starts for overloads in range(4)]
     assert starts == [4, 2, 1, 1]
 
 
@@ -263,14 +256,16 @@ def test_an_outage_in_the_baseline_accepts_no_other_and_no_longer_one(recorded: 
     pod = cell(Scenario.POD, Effect.OUT, seconds=14, allowed_s=5)
     node = outage(Scenario.NODE, {"Node a": 14}, allowed_s=5)
     impact = {label: Impact(Effect.OUT, seconds=seconds) for label, seconds in recorded.items()}
-    debt = Debt(Baseline(version=1, services=(ServiceEntry(DB, impact=impact, expires=date.max),)))
-    run = Rehearsal(dataclasses.replace(application(service(DB, pod, node)), debt=debt), Scenario.POD, Scenario.NODE)
+    debt = Acceptance(recorded=Baseline(version=1, services=(ServiceEntry(DB, impact=impact, expires=date.max),)))
+    run = Rehearsal(
+        dataclasses.replace(application(service(DB, pod, node)), acceptance=debt), Scenario.POD, Scenario.NODE
+    )
     assert run.run(shows(requests(DB, Failing(0, 14)))).exit_code == code
 
 
 def test_a_known_weakness_needs_no_repetition_and_hides_no_new_one() -> None:
-    run = Rehearsal(PAIR, ROLLOUT)
-    run.findings.accepted_by = lambda _, weakness: "the baseline" if weakness.service == WEB else ""
+    known = FindingEntry(WeaknessKind.FAILED_REQUESTS, f"Deployment {WEB}", expires=date.max)
+    run = Rehearsal(dataclasses.replace(PAIR, acceptance=Acceptance(recorded=Baseline(1, (known,)))), ROLLOUT)
     run.run(lambda each: trial(each, *(requests(name, BLIP) for name in each.targets)))
     assert [each.targets for each in run.faults] == [(API, WEB), (API,)]
     assert [each.service for each in run.findings.weaknesses] == [WEB, API]
@@ -465,7 +460,9 @@ def test_a_fault_on_a_service_that_fails_already_does_not_pass() -> None:
 def test_a_possible_outage_that_did_not_happen_is_no_doubt_if_the_baseline_has_it(recorded_s: int, code: int) -> None:
     pod = cell(Scenario.POD, Effect.OUT, seconds=300, allowed_s=5, possible=True)
     entry = ServiceEntry(WEB, impact={"pod": Impact(Effect.OUT, possible=True, seconds=recorded_s)}, expires=date.max)
-    shop = dataclasses.replace(application(service(WEB, pod)), debt=Debt(Baseline(version=1, services=(entry,))))
+    shop = dataclasses.replace(
+        application(service(WEB, pod)), acceptance=Acceptance(recorded=Baseline(version=1, services=(entry,)))
+    )
     run = Rehearsal(shop, Scenario.POD).run(shows(requests(WEB)))
     assert run.exit_code == code
     assert Verdict.PASS not in [each.verdict for each in run.findings.tested.values()]

@@ -26,7 +26,6 @@ from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import Requests
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import END, START, Failing, fault, old_pod, requests, trial
-from tests.report.measurements import experiment
 
 WEB, API, DB = "shop/web", "shop/api", "shop/db"
 SHOP = application(*map(service, (WEB, API, DB)), calls=f"{WEB}>{DB}")
@@ -40,7 +39,8 @@ def restarted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     names: list[str] = []
     times = FaultTimes(injected=0, injection_finished=1, rollback_started=20, healthy=25)
     monkeypatch.setattr(health, "restart", lambda _, app, __: names.append(app.name))
-    monkeypatch.setattr(Executor, "_inject", lambda *_: execution.Injected(experiment(), times))
+    block = MagicMock(run=MagicMock(times=times, cut_short=False), clients=MagicMock(has_limits=False))
+    monkeypatch.setattr(Executor, "_inject", lambda *_: ([block], []))
     monkeypatch.setattr(Executor, "_baseline", lambda self, *_, **__: {each.name for each in self.traffic.requests()})
     monkeypatch.setattr(execution, "time", MagicMock(monotonic=lambda: END))
     monkeypatch.setattr(pod_lives, "liveness_kills", lambda *_: Counter())

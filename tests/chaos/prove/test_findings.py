@@ -14,7 +14,7 @@ from evenkeel.base.result.plan import Subject
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import Application, PlannedFault, hits_nodes
 from tests.chaos.prove.applications import application, cell, outage, plan, service
-from tests.chaos.prove.trials import requests, trial
+from tests.chaos.prove.trials import concluded, requests, trial
 from tests.report.measurements import buckets, experiment, target
 
 
@@ -31,7 +31,7 @@ def hit(*names: str) -> list[str]:
 
 
 def add(findings: Findings, shop: Application, fault: PlannedFault, result: Experiment) -> None:
-    findings.add(shop, fault, result, trial(fault, *map(requests, shop.services)))
+    findings.add(shop, fault, concluded(result), trial(fault, *map(requests, shop.services)))
 
 
 def after(shop: Application, scenario: Scenario, planned: str, result: Experiment) -> tuple[Findings, dict[str, Basis]]:

@@ -13,17 +13,20 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Subject, Untested
+from evenkeel.chaos.checks.record import ExperimentRecord, Influence, Interference
+from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.chaos.clients.probes.service_requests import HANG_S
 from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.history.pod_lives import PodLife
-from evenkeel.chaos.prove import execution
+from evenkeel.chaos.prove import fault_history
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import Application, Kind, PlannedFault, own_target
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.trial import Requests, Trial
-from evenkeel.chaos.result import Result
+from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from evenkeel.cli.prove_runner import exit_status
 from tests.chaos.prove.applications import FAULTS
 from tests.report.measurements import experiment
@@ -110,7 +113,22 @@ def result_of(application: Application, recorded: Trial, **fields: Any) -> Resul
         "hit": [f"{kind} {name}" for name in hit for kind in ("Deployment", "Service")],
         "healed": "2026-01-31T09:30:20Z",
     }
-    return experiment(*execution._targets(application, recorded), **defaults | fields)
+    return experiment(*fault_history.targets(application, recorded, Clock()), **defaults | fields)
+
+
+def concluded(result: Result) -> Conclusion:
+    """Return a conclusion with the measurements of `result`, and a record that leads to its verdict."""
+    record = ExperimentRecord(
+        injected=True,
+        proven=result.proof.proven,
+        healthy=result.verdict != FAIL or result.healthy is not None,
+        needs_limit=False,
+        problems=(result.reason,) if result.verdict == UNKNOWN else (),
+        targets=tuple(result.targets) if result.verdict == FAIL else (),
+        checks=tuple(result.checks),
+        interference=(Interference(result.interference, Influence.DISTURBS),) if result.interference else (),
+    )
+    return Conclusion(replace(result, finished=result.injected), record)
 
 
 class Rehearsal:
@@ -137,7 +155,8 @@ class Rehearsal:
                 return self
             self.faults.append(planned := plan.faults[0])
             recorded = record(planned)
-            findings.add(application, planned, result_of(application, recorded or trial(planned), **fields), recorded)
+            result = result_of(application, recorded or trial(planned), **fields)
+            findings.add(application, planned, concluded(result), recorded)
 
     @property
     def exit_code(self) -> int:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import gzip
-import shutil
+import json
 from collections.abc import Callable
 from pathlib import Path
 
@@ -11,23 +11,25 @@ import msgspec
 import pytest
 from typer.testing import CliRunner
 
-from evenkeel.base.result.model import Control, State
-from evenkeel.base.result.plan import PlanResult
+from evenkeel.base.result.model import Control, Run, State, Summary
+from evenkeel.base.result.plan import PlanResult, WeaknessKind
 from evenkeel.chaos.clients.outages import Outage
 from evenkeel.chaos.experiment.conclusion import history_file
-from evenkeel.chaos.experiment.replay import replay
+from evenkeel.chaos.prove import causes, control_group
+from evenkeel.chaos.replay import replay
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Verdict
 from evenkeel.cli import report
 from evenkeel.report import runs
-from tests.chaos.replay.record import PACKED_RUN, RECORDING
+from tests.chaos.replay.record import CASES, RECORDERS, unpack
+from tests.lab.incidents import CAUSES, IN_BOTH_VARIANTS
+from tests.lab.incidents.proving import Proof
 
 
 @pytest.fixture
 def directory(tmp_path: Path) -> Path:
     """The recording, as the directory of a run."""
-    copy = shutil.copytree(RECORDING, tmp_path / "run")
-    (copy / runs.RUN_FILE).write_bytes(gzip.decompress((copy / PACKED_RUN).read_bytes()))
-    return copy
+    unpack("faults", tmp_path / "run")
+    return tmp_path / "run"
 
 
 @pytest.fixture
@@ -48,9 +50,11 @@ def findings(result: Result) -> object:
     return result.verdict, outages, checks, metrics
 
 
-def live_and_replayed(directory: Path) -> tuple[list[object], list[object]]:
-    run = runs.read_run(directory / runs.RUN_FILE)
-    return list(map(findings, run.experiments)), list(map(findings, replay(run, directory)))
+def outcome(run: Run) -> object:
+    plan = run.plan or PlanResult()
+    loads = [(load.verdict, [(figure.name, figure.verdict) for figure in load.metrics]) for load in run.loads]
+    weaknesses = [[found.key for found in group] for group in (plan.weaknesses, plan.unconfirmed)]
+    return list(map(findings, run.experiments)), loads, weaknesses, plan.tested, set(plan.untested)
 
 
 def judge(directory: Path, policy: str = "") -> tuple[int, list[Verdict]]:
@@ -62,16 +66,47 @@ def judge(directory: Path, policy: str = "") -> tuple[int, list[Verdict]]:
     return done.exit_code, [result.verdict for result in msgspec.json.decode(done.stdout or "[]", type=list[Result])]
 
 
-def test_the_recordings_give_the_results_of_their_live_run(directory: Path) -> None:
-    live, replayed = live_and_replayed(directory)
-    assert len(live) >= 3
-    assert replayed == live
+@pytest.mark.parametrize("name", RECORDERS)
+def test_the_recordings_give_the_results_of_their_live_runs(name: str, tmp_path: Path) -> None:
+    live = unpack(name, tmp_path)
+    assert live.experiments or live.loads
+    assert outcome(replay(live, tmp_path)) == outcome(live)
+    scenario, _, variant = name.partition("-")
+    cases = CASES.get(scenario, ())
+    expected = {CAUSES[case] for case in cases if variant == "broken"}
+    expected |= {IN_BOTH_VARIANTS[case] for case in cases if case in IN_BOTH_VARIANTS}
+    assert Proof(0, "", live, live.plan or PlanResult()).confirmed.keys() == expected
 
 
-def test_a_broken_check_fails_the_replay(directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Outage, "exceeds", lambda outage, limit_s: outage.proven_s >= limit_s)
-    live, replayed = live_and_replayed(directory)
-    assert replayed != live
+@pytest.mark.parametrize(
+    ("name", "owner", "attribute", "broken"),
+    [
+        ("faults", Outage, "exceeds", lambda outage, limit_s: outage.proven_s >= limit_s),
+        ("dependency-broken", causes, "hanging", lambda *_: None),
+        ("overloaded", control_group, "overload", lambda *_: ""),
+    ],
+)
+def test_a_broken_check_fails_the_replay(
+    name: str, owner: object, attribute: str, broken: object, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    live = unpack(name, tmp_path)
+    monkeypatch.setattr(owner, attribute, broken)
+    assert outcome(replay(live, tmp_path)) != outcome(live)
+
+
+def test_new_waivers_accept_the_recorded_weaknesses(tmp_path: Path) -> None:
+    live = unpack("dependency-broken", tmp_path / "run")
+    kinds = {found.kind.value for found in (live.plan or PlanResult()).weaknesses}
+    waivers = [{"control": kind, "justification": "known", "owner": "us", "expires": "2999-01-01"} for kind in kinds]
+    code, verdicts = judge(tmp_path / "run", json.dumps({"waivers": waivers}))
+    assert (code, Verdict.WAIVED in verdicts, FAIL in verdicts) == (0, True, False)
+
+
+def test_a_lower_limit_applies_to_the_faults_of_a_plan(tmp_path: Path) -> None:
+    live = unpack("rollout-fixed", tmp_path / "run")
+    (policy := tmp_path / "policy.yaml").write_text("tiers: {gold: {match: [incidents/c04-*], max_outage: 0s}}")
+    plan = replay(live, tmp_path / "run", policy).plan or PlanResult()
+    assert WeaknessKind.LIMIT_EXCEEDED in [found.kind for found in (*plan.weaknesses, *plan.unconfirmed)]
 
 
 @pytest.mark.parametrize(
@@ -81,6 +116,8 @@ def test_a_broken_check_fails_the_replay(directory: Path, monkeypatch: pytest.Mo
         ("budgets: {F-01: {replacement-ready: 60}}", 0, PASS),
         ("budgets: {F-01: {replacement-ready: 0.1}}", 1, FAIL),
         ("objectives: [{name: new, query: up, min: 1}]", 5, UNKNOWN),
+        ("probes: {reference/web: [{path: /cart}]}", 5, UNKNOWN),
+        ("traffic: {timeout_s: 0.1}", 5, UNKNOWN),
         ("corroboration: {errors: [{name: new, failed: a, all: b}]}", 5, UNKNOWN),
     ],
 )
@@ -92,7 +129,7 @@ def test_another_policy_decides_only_what_was_recorded(
 
 def test_a_new_tier_applies_to_the_recorded_requests(directory: Path, tmp_path: Path) -> None:
     (policy := tmp_path / "policy.yaml").write_text("tiers: {gold: {match: [reference/web], max_outage: 7s}}")
-    for result in replay(runs.read_run(directory / runs.RUN_FILE), directory, policy):
+    for result in replay(runs.read_run(directory / runs.RUN_FILE), directory, policy).experiments:
         assert {target.budget_s for target in result.targets if target.kind == "app"} == {7}
 
 
@@ -106,7 +143,7 @@ DAMAGE: dict[str, Callable[[bytes], bytes]] = {
     "last byte missing": lambda content: content[:-1],
     "one bit flipped": lambda content: content[:999] + bytes([content[999] ^ 1]) + content[1000:],
     "nested too deeply": lambda _: gzip.compress(b"[" * 100_000),
-    "of another fault": lambda _: next(RECORDING.glob("node-*")).read_bytes(),
+    "of another fault": edited(b'"name":"pod-kill"', b'"name":"node-drain"'),
     "of another version": edited(b"history/v1", b"history/v2"),
     "without the calls of a target": edited(b'"api-read":[', b'"other":['),
 }
@@ -132,10 +169,11 @@ def test_the_size_of_a_history_is_bounded(pod_kill: Path, monkeypatch: pytest.Mo
         ("state", State.RUNNING),
         ("plan", PlanResult()),
         ("controls", [Control(id="REC-01", title="", verdict=FAIL)]),
+        ("summary", Summary(exit_code=5)),
         ("experiments", []),
     ],
 )
 def test_a_run_does_not_pass_by_the_part_that_has_a_history(pod_kill: Path, field: str, value: object) -> None:
     run = runs.read_run(pod_kill.with_name(runs.RUN_FILE))
     runs.write_run(msgspec.structs.replace(run, **{field: value}), pod_kill.parent)
-    assert judge(pod_kill.parent)[0] == 5
+    assert judge(pod_kill.parent, "extends: lab")[0] == 5

@@ -40,10 +40,27 @@ CAUSES = {
     "pool-keeps-dead-connections": ("no-recovery", "c03-web", "c03-db"),
     "readiness-checks-shared-cache": ("coupled-readiness", "c09-web", "c09-redis"),
     "ready-before-warm-up": ("ready-too-early", "c08-web", ""),
+    "redis-script-cache-lost": ("no-recovery", "c04-web", "c04-redis"),
     "worker-loses-job": ("work-lost", "c13-worker", ""),
 }
 """The kind, service and dependency of the weakness that only the broken variant has."""
 IN_BOTH_VARIANTS = {"worker-loses-job": ("work-lost", "c13-redis", "")}  # its queue has no disk
+BUSY_PODS = """
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: busy}
+spec:
+  selector: {matchLabels: {app: busy}}
+  template:
+    metadata: {labels: {app: busy}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: busy
+          image: localhost/incident-tools:1
+          command: [sh, -c, "for each in 1 2 3 4 5 6; do (while :; do :; done) & done; sleep 1800"]
+          resources: {requests: {cpu: 500m}}
+"""
 
 
 def environment(lab: Lab) -> dict[str, str]:
@@ -90,3 +107,13 @@ def installed(lab: Lab, cases: Collection[str], variant: str) -> Iterator[None]:
             yield
     finally:
         remove(lab)
+
+
+@contextmanager
+def overloaded(lab: Lab) -> Iterator[None]:
+    kubectl(lab, "apply", "-ndefault", manifest=BUSY_PODS)
+    try:
+        kubectl(lab, "rollout", "status", "daemonset/busy", "-ndefault")
+        yield
+    finally:
+        kubectl(lab, "delete", "daemonset/busy", "-ndefault", "--cascade=foreground")

@@ -6,7 +6,7 @@ import gzip
 import json
 import zlib
 from pathlib import Path
-from typing import TypeVar
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -21,7 +21,6 @@ from evenkeel.report.runs import write_atomically
 
 SUFFIX = ".history.json.gz"
 MAX_MIB = 128  # before compression; about a million calls
-HistoryT = TypeVar("HistoryT", bound=msgspec.Struct)
 
 
 class HistoryError(Exception):
@@ -40,13 +39,8 @@ def save(history: msgspec.Struct, path: Path) -> None:
         raise HistoryError(f"{path} can't be written: {error.strerror or error}") from error
 
 
-def load(path: Path) -> History:
-    """Read the history of a fault, as `load_as` does."""
-    return load_as(History, path)
-
-
-def load_as(kind: type[HistoryT], path: Path) -> HistoryT:
-    """Read a history. Raises `HistoryError` if it is missing, too large, truncated, damaged or of another format."""
+def load(path: Path, kind: Any = History) -> Any:
+    """Read a history of a type, or of a union. Raises `HistoryError` if it is missing, damaged or of another type."""
     try:
         with bounded_file.open_regular_file(path) as file, gzip.open(file) as unpacked:
             content = unpacked.read(MAX_MIB * MIB + 1)

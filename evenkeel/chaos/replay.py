@@ -1,0 +1,120 @@
+"""Judges the faults and load tests of a saved run again from their histories, without a cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from evenkeel.audit.waivers import today
+from evenkeel.base import profile as profiles
+from evenkeel.base.profile import Profile, ProfileError
+from evenkeel.base.result.loads import Load
+from evenkeel.base.result.model import Run
+from evenkeel.base.result.plan import Omission, PlanResult, Untested
+from evenkeel.base.result.services import ServiceResult
+from evenkeel.chaos.checks import audits
+from evenkeel.chaos.checks.history import History
+from evenkeel.chaos.checks.judge import judge
+from evenkeel.chaos.experiment.conclusion import disruptions, history_file
+from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation
+from evenkeel.chaos.experiment.conclusion.history_file import HistoryError
+from evenkeel.chaos.load import judge as load_judge
+from evenkeel.chaos.load.recording import LoadHistory
+from evenkeel.chaos.prove.fault_history import FaultHistory
+from evenkeel.chaos.prove.findings import Findings
+from evenkeel.chaos.result import UNKNOWN, Result
+
+AnyHistory = History | FaultHistory | Observation | LoadHistory
+
+
+def replay(run: Run, directory: Path, policy: Path | None = None) -> Run:
+    """Return the run in `directory` with new experiments, load tests and weaknesses, by `policy` or else by its own.
+
+    What the histories can't decide is `unknown`. The controls, the matrix and the summary are those that were saved.
+
+    Raises:
+        HistoryError: A history is missing or damaged.
+        ProfileError: The policy is invalid.
+    """
+    results: list[Result] = []
+    findings, plan = Findings(), run.plan
+    for saved in run.experiments:
+        if not saved.history:
+            unknown = Result(name=saved.name, fault=saved.fault, verdict=UNKNOWN, reason=_no_history(saved))
+            results.append(saved if saved.injected is None else unknown)
+        elif saved.observed is None or saved.name == REMAINDER:  # all results of an observation share its history
+            with _opened(saved, directory, policy) as (history, limits):
+                if isinstance(history, History):
+                    results.append(_judge_block(saved, history, limits))
+                elif isinstance(history, Observation):
+                    results += disruptions.results(history.with_policy(limits))
+                elif isinstance(history, FaultHistory):
+                    step = history if policy is None else history.with_policy(limits, today())
+                    findings.add(step.application, step.fault, *step.judged(limits))
+                    findings.suspect(step.application, step.late)
+                    if plan is not None:
+                        plan = replace(plan, services=_accepted(plan.services, history.policy, limits))
+    return replace(
+        run,
+        experiments=[*findings.experiments, *results],
+        loads=[_judge_load(saved, directory, policy) for saved in run.loads],
+        plan=None if plan is None else _plan_result(plan, findings),
+    )
+
+
+@contextmanager
+def _opened(saved: Result | Load, directory: Path, policy: Path | None) -> Iterator[tuple[AnyHistory, Profile]]:
+    """Yield the history of a result, and the policy by which to judge it."""
+    path = directory / Path(saved.history or "").name
+    history: AnyHistory = history_file.load(path, AnyHistory)
+    built_in = history.policy.extends
+    detected = built_in if built_in in profiles.built_in_names() else profiles.DEFAULT_PROFILE
+    try:
+        if isinstance(history, Observation):
+            is_own = history.clock.format_timestamp(history.period.start) == saved.started
+        else:
+            own = history.experiment
+            is_own = (type(own), own.name, own.started) == (type(saved), saved.name, saved.started)
+        if not is_own:
+            raise HistoryError(f"{path} is not the history of {saved.name} at {saved.started}; copy the run again")
+        yield history, history.policy if policy is None else profiles.load(policy=policy, detected=detected)
+    except ProfileError:
+        raise
+    except (LookupError, ArithmeticError, ValueError) as error:  # its types were validated, but not how they relate
+        raise HistoryError(f"{path} contradicts itself ({error!r}); use the file as Evenkeel wrote it") from error
+
+
+def _judge_block(saved: Result, history: History, policy: Profile) -> Result:
+    audit = next((check for check in saved.checks if check.name == audits.CHECK_NAME), None)  # it ran around the block
+    result = judge(history, policy).with_facts(audit=audit).result()
+    return replace(result, services=_accepted(result.services, history.policy, policy)) if saved.test else result
+
+
+def _judge_load(saved: Load, directory: Path, policy: Path | None) -> Load:
+    if not saved.history:
+        return Load(name=saved.name, controls=saved.controls, verdict=UNKNOWN, reason=_no_history(saved))
+    with _opened(saved, directory, policy) as (history, limits):
+        assert isinstance(history, LoadHistory)
+        return load_judge.judge(history, limits)
+
+
+def _accepted(services: Sequence[ServiceResult], old: Profile, new: Profile) -> list[ServiceResult]:
+    if old.accept_untested == new.accept_untested:
+        return list(services)
+    return [replace(service, accepted=new.accepts_untested(service.name)) for service in services]
+
+
+def _plan_result(saved: PlanResult, findings: Findings) -> PlanResult:
+    """The faults are those of the saved run, so what would need a further one now is not tested."""
+    further = [Untested(tested.subject, Omission.NOT_MEASURED, "it needs another fault") for tested in saved.tested]
+    omissions = {untested.subject: untested for untested in (*further, *saved.untested)}
+    pending = [omissions[subject] for subject in findings.pending(omissions) if subject in omissions]
+    planned = findings.plan_result([*findings.unmeasured.values(), *pending], saved.notes)
+    return replace(planned, services=saved.services, left_broken=saved.left_broken)
+
+
+def _no_history(saved: Result | Load) -> str:
+    return f"no saved history decides it; its verdict in the run was `{saved.verdict}`"

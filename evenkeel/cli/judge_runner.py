@@ -1,0 +1,73 @@
+"""Runs `evenkeel report judge`: replays a run, prints its results, and decides the exit code as the live run does."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import ProfileError
+from evenkeel.base.result import verdict
+from evenkeel.base.result.model import Run, State, Verdict
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.experiment.conclusion.history_file import HistoryError
+from evenkeel.chaos.load.judge import record_of
+from evenkeel.chaos.replay import replay
+from evenkeel.chaos.result import Result
+from evenkeel.cli.chaos_text import verdict_text
+from evenkeel.cli.output import exit_on_error, print_result, print_stderr, wrap_to_terminal
+from evenkeel.cli.prove_runner import exit_status
+from evenkeel.report import runs, services, weaknesses
+from evenkeel.report.wording import printable
+
+
+def execute(location: Path | None, policy: Path | None, *, json: bool) -> int:
+    """Judge the run by `policy` or else by its own, and return the exit code."""
+    with exit_on_error(runs.NoRunError, HistoryError, ProfileError):
+        file = runs.find_run_file(location)
+        saved = runs.read_run(file)
+        run = replay(saved, file.parent, policy)
+    found = weaknesses.of_run(run)
+    lines = [*map(verdict_text, _results(run)), *(f"Weakness: {weaknesses.with_evidence(w)}" for w in found.to_fix)]
+    lines += [f"Not tested: {line}" for line in found.untested]
+    print_result(_results(run), wrap_to_terminal(printable("\n".join(lines)) or "The run has no faults."), json=json)
+    outcomes = [_exit_status(run)]
+    if failed := [control.id for control in saved.controls if control.verdict is Verdict.FAIL]:
+        code = verdict.EXIT_FAILED if policy is None else verdict.EXIT_NOTHING_EVALUATED
+        outcomes.append((code, f"{join_truncated(failed)} failed in the run, and controls are not judged again"))
+    elif (live := saved.summary.exit_code) and live != _exit_status(saved)[0]:
+        outcomes.append((live, "the run had that code for a reason other than its faults; see its report"))
+    code = verdict.worst_exit_code(code for code, _ in outcomes)
+    if reasons := "; ".join(reason for own, reason in outcomes if own and reason):
+        print_stderr(wrap_to_terminal(printable(f"Exit code {code}: {reasons}.")))
+    return code
+
+
+def _results(run: Run) -> list[Result]:
+    """Return the faults, and each load test in the same form. Its figures are the checks."""
+    return run.experiments + [
+        Result(
+            name=load.name,
+            fault=" ".join(load.controls),
+            verdict=load.verdict,
+            reason=load.reason,
+            reason_code=load.reason_code,
+            checks=list(record_of(load.metrics).checks),
+        )
+        for load in run.loads
+    ]
+
+
+def _exit_status(run: Run) -> tuple[int, str]:
+    """Return the exit code for the faults and load tests alone, with a reason unless their verdicts are the reason."""
+    faults = replace(run, controls=[], experiments=_results(run))
+    verdict.summarize(faults, 0)
+    outcomes = [(faults.summary.exit_code or 0, services.exit_reason(faults.services) or "; ".join(run.problems))]
+    if run.plan is not None:
+        outcomes.insert(0, exit_status(run.plan, run.experiments, run.problems, named=False))
+    if run.state is not State.FINISHED:
+        outcomes.insert(0, (verdict.EXIT_NOTHING_EVALUATED, "the run did not come to its end"))
+    elif not any(result.verdict in (Verdict.PASS, Verdict.WAIVED) for result in faults.experiments):
+        outcomes.append((verdict.EXIT_NOTHING_EVALUATED, ""))
+    code = verdict.worst_exit_code(code for code, _ in outcomes)
+    return next(outcome for outcome in outcomes if outcome[0] == code)
