@@ -125,7 +125,7 @@ def test_the_result_lists_the_stop_condition_the_notes_and_the_audit_after_the_c
     replaced = Check(name=node_replacement.CHECK_NAME, verdict=PASS, message="worker-4 replaced worker-1")
     conclusion = Conclusion(Result(name="node", verdict=UNKNOWN), replace(PASSING, checks=(replaced,), stop=MET))
     note = Check(name="retry", verdict=UNKNOWN, affects_verdict=False)
-    result = conclusion.with_note(note).with_audit(NEW_FINDINGS).result()
+    result = conclusion.with_note(note).with_facts(audit=NEW_FINDINGS).result()
     assert result.verdict is FAIL
     assert result.reason == f"{result.stop_reason}; worker-4 replaced worker-1"
     assert [check.name for check in result.checks] == [replaced.name, "stop-condition", "retry", "audits"]

@@ -63,7 +63,7 @@ def test_every_test_that_is_not_nightly_runs_in_exactly_one_phase(tmp_path: Path
     assert selected == [number for number, case in enumerate(cases) if "nightly" not in case]
 
 
-@pytest.mark.parametrize(("failing", "last"), [("lint", "lint"), ("test-waiting", "test-computing")])
+@pytest.mark.parametrize(("failing", "last"), [("lint", "lint"), ("test-waiting", "test-lab")])
 def test_make_test_fails_with_any_phase_but_goes_on_after_failed_tests(failing: str, last: str) -> None:
     make_phase = f"sh -c 'test $$1 != {failing}'"
     done = subprocess.run(["make", "test", f"MAKE={make_phase}"], cwd=ROOT, capture_output=True, text=True, check=False)
