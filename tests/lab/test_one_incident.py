@@ -8,6 +8,7 @@ import pytest
 
 from evenkeel.chaos.replay import replay
 from evenkeel.lab.lab import Lab
+from evenkeel.report import runs
 from tests.lab import incidents
 from tests.lab.incidents.proving import ADMINISTRATOR, failed_tests, prove
 
@@ -24,6 +25,9 @@ def test_the_generated_test_fails_before_the_fix_and_passes_after_it(lab: Lab, t
         test = directory / "run" / proof.plan.weaknesses[0].test_file
         assert failed_tests(directory, [test], ADMINISTRATOR) == {test.stem}
     with incidents.installed(lab, [CASE], "fixed"):
-        assert failed_tests(directory, [test], ADMINISTRATOR) == set()
-    replayed = replay(proof.run, directory / "run")
-    assert [fault.verdict for fault in replayed.experiments] == [fault.verdict for fault in proof.run.experiments]
+        assert failed_tests(directory, [test], [*ADMINISTRATOR, "--run-dir=test"]) == set()
+    for saved in (directory / "run", directory / "test"):
+        live = runs.read_run(saved / runs.RUN_FILE)
+        for fault, again in zip(live.experiments, replay(live, saved).experiments, strict=True):
+            assert again.verdict == fault.verdict
+            assert again.corroboration.observations == fault.corroboration.observations != []

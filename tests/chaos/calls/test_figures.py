@@ -13,7 +13,7 @@ from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.testing import Figures
-from evenkeel.testing.clients import targets
+from evenkeel.testing.clients import calls_during
 
 TIMES = FaultTimes(
     started=0, injected=10, proven=12, rollback_started=20, rollback_finished=21, healthy=24, effects_ended=25
@@ -49,7 +49,9 @@ def test_failures_count_from_the_injection_until_the_effects_end() -> None:
     client = figures(calls(fails=lambda at: at in (5, 10.5, 24.5, 35)))
     assert (client.failed, client.during(FAULT).errors) == (4, {"refused": 2})
     assert "4 of 400" in repr(client)
-    assert [(target.failed, target.budget_s) for target in targets(client, TIMES)] == [(2, None)]
+    saved = calls_during(client, TIMES)
+    assert saved is not None
+    assert sum(not call.ok for call in saved.between(saved.start, saved.end)) == 2
 
 
 def test_successes_count_only_while_the_fault_is_certainly_in_place() -> None:
@@ -182,7 +184,7 @@ def test_a_figure_that_was_not_measured_fails_the_test(client: Figures, expected
 
 def test_a_fault_that_never_started_has_no_figures() -> None:
     assert unmeasured(figures(calls()).during(SimpleNamespace(times=FaultTimes()))) == FIGURES
-    assert targets(figures(calls()), FaultTimes()) == []
+    assert calls_during(figures(calls()), FaultTimes()) is None
 
 
 def test_effects_that_have_not_ended_last_as_long_as_the_client() -> None:

@@ -14,7 +14,7 @@ from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import observation
 from evenkeel.chaos.history import follower
-from evenkeel.cli import prove
+from evenkeel.cli import prove, report
 from tests.chaos.prober.servers import http_server, response
 from tests.chaos.test_own_changes import Shop, cluster, shop  # noqa: F401
 
@@ -35,6 +35,7 @@ def during(cluster: Settings, shop: Shop, tmp_path: Path, monkeypatch: pytest.Mo
         options.append(f"--policy={tmp_path}/policy.yaml")
         result = CliRunner().invoke(prove.app, [shop.app, *options, "--during", command], catch_exceptions=False)
         assert Path("run/run.json").exists(), result.output
+        assert CliRunner().invoke(report.app, ["judge", "run"]).exit_code == result.exit_code
         return result.exit_code, model.decode(Path("run/run.json").read_bytes())
 
     with http_server(lambda _: response(503 if (tmp_path / "down").exists() else 200)) as (port, _):
@@ -60,6 +61,8 @@ def test_an_outage_over_its_limit_fails_and_is_attributed(during: During, shop: 
         pool.submit(delete_pod)
         status, run = during("touch started; until [ -e down ]; do sleep 0.1; done; sleep 2; rm down", "0s")
     assert (status, [each.name for each in run.experiments if each.verdict == "fail"]) == (1, ["pod-deletion"])
+    Path("lenient.yaml").write_text("tiers: {standard: {max_outage: 60s}}")
+    assert CliRunner().invoke(report.app, ["judge", "run", "--policy=lenient.yaml"]).exit_code == 0
 
 
 def test_the_command_is_not_run_while_requests_fail(during: During, monkeypatch: pytest.MonkeyPatch) -> None:
