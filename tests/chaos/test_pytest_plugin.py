@@ -350,3 +350,16 @@ def test_it():
     assert not api.cordoned()
 """
     assert run(tests).outcomes == {"it": "failed"}
+
+
+def test_a_named_prometheus_must_verify_a_block_after_the_test_has_run(run: Run) -> None:
+    tests = """
+def test_it(chaos):
+    with chaos.client(ping), chaos.fault("pod-kill"):
+        pass
+    seen.append("the end")
+"""
+    session = run(tests, f"{ALLOW} --run-dir=out --prometheus-url=http://127.0.0.1:1")
+    assert (session.outcomes, session.seen) == ({"it": "failed"}, ["the end"])
+    [block] = experiments()
+    assert (block["verdict"], Path("out", block["history"]).exists()) == ("unknown", True)

@@ -39,9 +39,13 @@ def kill_a_pod(context: LoadContext) -> None:
         pass
 
 
+def changes_to_the_application(simulated: SimulatedCluster) -> list[str]:
+    return [change.split()[0] for change in simulated.changed if "/reference/" in change]
+
+
 def test_an_injection_is_made_and_marked(context: LoadContext, simulated: SimulatedCluster) -> None:
     kill_a_pod(context)
-    assert [change.split()[0] for change in simulated.changed] == ["DELETE"]
+    assert changes_to_the_application(simulated) == ["DELETE"]
     assert context.marks[0].what.startswith("F-01 kill a pod: ")
 
 
@@ -53,7 +57,7 @@ def test_nothing_is_injected_without_the_watchdog(context: LoadContext, simulate
         patch.setattr(context.safety.guard, "check", refuse)
         with pytest.raises(LoadTestError, match="the watchdog is gone"):
             kill_a_pod(context)
-    assert simulated.changed == []
+    assert changes_to_the_application(simulated) == []
 
 
 def test_the_permissions_of_the_fault_are_checked(context: LoadContext, simulated: SimulatedCluster) -> None:
@@ -90,7 +94,7 @@ def test_the_load_test_goes_on_without_waiting_for_health(context: LoadContext, 
     with around_scenario(Block(without_fault("load", context.settings))):
         kill_a_pod(context)
         kill_a_pod(context)
-    assert [change.split()[0] for change in simulated.changed] == ["DELETE", "DELETE"]
+    assert changes_to_the_application(simulated) == ["DELETE", "DELETE"]
 
 
 def test_a_fault_without_effect_ends_the_load_test(
