@@ -77,6 +77,9 @@ def test_a_cell_with_a_weakness_is_not_called_allowed() -> None:
         assert "<small>allowed</small>" not in cart(run)
     assert cart(planned(CUT)).count('href="#weakness-1"') == 2  # the row, and the details of the cell
     assert markdown.render(planned(CUT)).count("**weakness**") == 1
+    cells = ElementTree.fromstring(junit.render(planned(CUT))).find(".//property[@name='shop/cart']")
+    assert cells is not None
+    assert "weakness" in cells.attrib["value"]
 
 
 def test_a_weakness_fails_in_junit_unless_it_is_accepted_or_not_confirmed() -> None:
