@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace
 from functools import partial
@@ -105,7 +105,7 @@ class Executor:
                 return blocks, None
             times = blocks[0].run.times
             healthy = min(times.healthy, time.monotonic())
-            self._watch(application, fault, times.injected, healthy, max(WATCH_S, watch_s))
+            self.watch(application, fault, times.injected, healthy, max(WATCH_S, watch_s))
             requests = traffic.requests()
             trial = Trial(
                 fault=fault,
@@ -124,8 +124,13 @@ class Executor:
                 cpu_wait=starvation.cpu_wait_since(blocks[0].history.cluster.cpu_usage, times.injected),
             )
         blocks[0].verify_recovery(max_wait_s=0 if has_lasting_damage(application, trial) else metrics.MAX_SCRAPE_WAIT_S)
+        return blocks, self.repair(application, trial)
+
+    def repair(self, application: Application, trial: Trial) -> Trial | None:
+        """Learn the noise from a trial, and repair its damage. Return it with what has helped, unless interrupted."""
         if self.repairer.was_interrupted():
-            return blocks, None
+            return None
+        traffic = self.traffic
         overload = control_group.overload(trial, application)
         if overload:  # what is only slow needs time, and a restart adds load
             traffic.wait_until_steady(trial.failing, WARM_UP_S)
@@ -133,7 +138,7 @@ class Executor:
             for each in control_group.members(trial, application):
                 if not each.is_failing and len(trial.failures(each)) < control_group.MIN_BYSTANDER_FAILURES:
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
-        return blocks, self.repairer.after(application, trial, is_overloaded=bool(overload))
+        return self.repairer.after(application, trial, is_overloaded=bool(overload))
 
     def _require_clients(
         self, application: Application, clients: Clients, fault: PlannedFault, steady: set[str]
@@ -192,7 +197,7 @@ class Executor:
                 if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or block.clients.has_limits):
                     block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
                 if fault.kind in (Scenario.ROLLOUT, Scenario.DRAIN):
-                    self._pause_before_rollback(block, self._expected_to_recover(application, fault))
+                    self.pause_before_rollback(block, application, fault)
         return blocks, unused
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:
@@ -202,8 +207,9 @@ class Executor:
             if all(map(self.traffic.is_unreachable, services)):
                 return
 
-    def _pause_before_rollback(self, block: Block, services: Collection[str]) -> None:
+    def pause_before_rollback(self, block: Block, application: Application, fault: PlannedFault) -> None:
         """Wait for the end of an outage, which the rollback could otherwise end, or prolong with one of its own."""
+        services = self._expected_to_recover(application, fault)
         for _ in attempts(RESPOND_WITHIN_S + EPISODE_GAP_S, PAUSE_POLL_S):
             block.run.monitor.check()
             awaited = (each for each in self.traffic.requests() if each.service in services)
@@ -234,7 +240,7 @@ class Executor:
                 return description
         return ""
 
-    def _watch(
+    def watch(
         self, application: Application, fault: PlannedFault, injected: float, healthy: float, watch_s: float
     ) -> None:
         """Keep watching after the cluster is healthy, and then until the requests succeed or are given up."""

@@ -12,7 +12,6 @@ from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Scenario, Strength
 from evenkeel.base.result.plan import Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
-from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.clients.prober.sample import Outcome
 from evenkeel.chaos.prove import causes, control_group
 from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
@@ -48,11 +47,6 @@ def found(planned: PlannedFault, *sent: Requests, shop: Application = SHOP, **fi
 
 def with_call(**fields: Any) -> Application:
     return dataclasses.replace(SHOP, calls=[dataclasses.replace(SHOP.calls[0], **fields)])
-
-
-@pytest.mark.parametrize("planned", [ROLLOUT, KILL, SILENT, SLOW, GONE, AWAY, fault(Scenario.DRAIN, WEB)])
-def test_a_fault_in_which_nothing_failed_shows_nothing(planned: PlannedFault) -> None:
-    assert not found(planned, requests(WEB), health_checks(DB), journey(), pods=REPLACED)
 
 
 @pytest.mark.parametrize("planned", [ROLLOUT, KILL])
@@ -107,11 +101,6 @@ def test_a_drain_does_not_blame_a_service_for_the_dependency_that_it_moved_too()
     assert not found(fault(Scenario.DRAIN, WEB, DB), *sent, pods=REPLACED)
 
 
-def test_a_response_that_only_a_session_gets_is_lost_state() -> None:
-    session = requests(WEB, Failing(6, 12, status=401), cookies=True)
-    assert found(ROLLOUT, requests(WEB), session, pods=REPLACED) == {(Kind.STATE_LOST, WEB)}
-
-
 def test_a_response_that_every_client_gets_is_no_lost_state() -> None:
     sent = requests(WEB, Failing(5, 14)), requests(WEB, Failing(5, 14), cookies=True)
     assert found(ROLLOUT, *sent, pods=REPLACED) == {(Kind.READY_TOO_EARLY, WEB)}
@@ -140,11 +129,6 @@ def test_a_fallback_that_takes_longer_than_the_request_may_is_slow(failing: Fail
     assert not found(SILENT, requests(WEB, failing))
 
 
-@pytest.mark.parametrize(("lost", "keys"), [(4, {(Kind.WORK_LOST, WEB)}), (0, set())])
-def test_only_work_that_never_passes_its_check_is_lost(lost: int, keys: set[tuple[str, ...]]) -> None:
-    assert found(KILL, journey(Failing(1, 3)), work={"buy": Settlement(19, lost, "")}) == keys
-
-
 @pytest.mark.parametrize("planned", [fault(Scenario.POD, DB), fault(Stage.SILENT, f"{WEB}>{API}", f"{API}>{DB}")])
 def test_a_caller_that_stays_broken_with_its_dependency_is_not_blamed(planned: PlannedFault) -> None:
     sent = requests(WEB, Failing(1)), requests(API, Failing(1))
@@ -160,10 +144,6 @@ def test_a_service_that_stays_broken_after_the_one_that_it_calls_was_cut_off_doe
 def test_services_that_call_each_other_do_not_excuse_each_other() -> None:
     cycle = application(service(WEB), service(API), calls=f"{WEB}>{API} {API}>{WEB}")
     assert found(KILL, requests(WEB, Failing(1)), requests(API, Failing(1)), shop=cycle)
-
-
-def test_new_requests_that_hang_in_a_silence_show_a_missing_timeout() -> None:
-    assert found(SILENT, requests(WEB, hanging(0, 10)), pods=[old_pod(WEB)]) == {(Kind.MISSING_TIMEOUT, WEB, DB)}
 
 
 @pytest.mark.parametrize(

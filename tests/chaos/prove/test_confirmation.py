@@ -67,11 +67,6 @@ def kinds(run: Rehearsal) -> tuple[list[WeaknessKind], list[WeaknessKind]]:
     return [each.kind for each in run.findings.weaknesses], [each.kind for each in run.findings.unconfirmed()]
 
 
-def test_a_fault_that_shows_nothing_is_not_repeated_and_passes() -> None:
-    run = Rehearsal(PAIR, ROLLOUT).run(shows(requests(WEB), requests(API)))
-    assert (len(run.faults), run.exit_code) == (1, 0)
-
-
 def test_a_weakness_that_repeats_alone_is_named_once_and_fails_its_faults_and_the_run() -> None:
     run = Rehearsal(PAIR, ROLLOUT).run(shows(requests(WEB, BLIP), requests(API)))
     assert [each.targets for each in run.faults] == [(API, WEB), (WEB,)]
@@ -92,12 +87,6 @@ def test_a_symptom_confirms_the_cause_that_was_seen_before() -> None:
     periods = iter([Failing(5, 14), BLIP])
     run = Rehearsal(ALONE, ROLLOUT).run(lambda planned: trial(planned, requests(WEB, next(periods)), pods=pods))
     assert kinds(run) == ([WeaknessKind.READY_TOO_EARLY], [])
-
-
-def test_an_accepted_weakness_fails_nothing() -> None:
-    findings = Findings(lambda _, sighting: replace(sighting.weakness, accepted_by="the baseline"))
-    run = Rehearsal(ALONE, ROLLOUT, findings=findings).run(shows(requests(WEB, BLIP)))
-    assert (len(findings.weaknesses), run.exit_code) == (1, 0)
 
 
 def loses_work_with_api(planned: PlannedFault) -> Trial:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection
 from dataclasses import replace
 from typing import Any
@@ -15,15 +14,13 @@ from evenkeel.chaos.clients.functions.journeys import JourneyError, Settlement
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.calls import Call
-from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove import execution, health
 from evenkeel.chaos.prove.execution import Executor
 from evenkeel.chaos.prove.late_damage import LateDamage
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.traffic import Traffic
-from evenkeel.chaos.prove.trial import Requests
+from evenkeel.chaos.prove.trial import Requests, Trial
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import END, START, Failing, fault, old_pod, requests, trial
 
@@ -35,15 +32,10 @@ SETTINGS = Settings(profile="kind")
 
 @pytest.fixture
 def restarted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    """The names of the workloads that were restarted. Faults and waits take no time."""
+    """The names of the workloads that were restarted. Waits take no time."""
     names: list[str] = []
-    times = FaultTimes(injected=0, injection_finished=1, rollback_started=20, healthy=25)
     monkeypatch.setattr(health, "restart", lambda _, app, __: names.append(app.name))
-    block = MagicMock(run=MagicMock(times=times, cut_short=False), clients=MagicMock(has_limits=False))
-    monkeypatch.setattr(Executor, "_inject", lambda *_: ([block], []))
-    monkeypatch.setattr(Executor, "_baseline", lambda self, *_, **__: {each.name for each in self.traffic.requests()})
     monkeypatch.setattr(execution, "time", MagicMock(monotonic=lambda: END))
-    monkeypatch.setattr(pod_lives, "liveness_kills", lambda *_: Counter())
     return names
 
 
@@ -51,13 +43,16 @@ def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, 
     traffic = MagicMock(requests=lambda: sent, failing=lambda: set(failing), pods=list, noise={})
     traffic.settle.return_value = {}
     traffic.stalled.return_value = set()
-    traffic.context.cluster.cpu_usage.return_value = None
     return Executor(traffic, Repairer(SETTINGS, traffic, rolled_out=SHOP.services)), traffic
+
+
+def after_kill(running: Executor) -> Trial | None:
+    return running.repair(SHOP, trial(KILL, *running.traffic.requests(), failing=running.traffic.failing()))
 
 
 def test_what_the_fault_has_broken_is_restarted_before_what_it_calls(restarted: list[str]) -> None:
     running, _ = executor(requests(WEB, Failing(1)), requests(API, Failing(1)), failing=[WEB, API])
-    _, recorded = running.run(SHOP, KILL, SETTINGS)
+    recorded = after_kill(running)
     assert recorded is not None
     assert (restarted, recorded.restarted, running.repairer.broken) == (["web", "db"], {WEB: False}, {WEB})
 
@@ -68,7 +63,7 @@ def test_what_the_fault_has_broken_is_restarted_before_what_it_calls(restarted: 
 def test_a_healthy_dependency_is_restarted_only_within_the_plan(restarted: list[str], limit: dict[str, Any]) -> None:
     running, _ = executor(requests(WEB, Failing(1)), failing=[WEB])
     running.repairer = replace(running.repairer, **limit)
-    running.run(SHOP, KILL, SETTINGS)
+    after_kill(running)
     assert restarted == ["web"]
 
 
@@ -76,7 +71,7 @@ def test_a_healthy_dependency_is_restarted_only_within_the_plan(restarted: list[
 def test_work_that_the_restart_of_a_dependency_may_have_lost_blames_nobody() -> None:
     running, traffic = executor(requests(WEB, Failing(1)), failing=[WEB])
     traffic.settle.return_value = {"buy": Settlement(19, 4, "")}
-    _, recorded = running.run(SHOP, KILL, SETTINGS)
+    recorded = after_kill(running)
     assert recorded is not None
     assert (recorded.work["buy"].lost, bool(recorded.work["buy"].problem)) == (0, True)
 
@@ -84,7 +79,7 @@ def test_work_that_the_restart_of_a_dependency_may_have_lost_blames_nobody() -> 
 def test_a_service_that_the_restart_of_its_dependency_cures_can_be_tested_again(restarted: list[str]) -> None:
     running, traffic = executor(requests(WEB, Failing(1)))
     traffic.failing = lambda: set() if "db" in restarted else {WEB}
-    _, recorded = running.run(SHOP, KILL, SETTINGS)
+    recorded = after_kill(running)
     assert recorded is not None
     assert (recorded.cured_by, running.repairer.broken) == ({WEB: DB}, set())
 
@@ -108,7 +103,7 @@ def test_a_dependency_counts_as_away_only_once_new_connections_fail(sent: list[R
 def test_a_caller_whose_container_restarted_gets_the_time_to_start(restarts: list[float], longest_s: float) -> None:
     running, traffic = executor(requests(WEB), failing=[WEB])
     traffic.pods = lambda: [old_pod(WEB, restarts=restarts)]
-    running._watch(replace(SHOP, services={**SHOP.services, WEB: service(WEB, start_s=40)}), KILL, 0, 25, 0)
+    running.watch(replace(SHOP, services={**SHOP.services, WEB: service(WEB, start_s=40)}), KILL, 0, 25, 0)
     waits = [each.args for each in traffic.wait_until_steady.call_args_list]
     assert max(timeout_s for services, timeout_s in waits if WEB in services) == longest_s
 
@@ -124,7 +119,7 @@ def test_work_that_stays_undone_is_cured_or_given_up_so_that_no_later_fault_is_b
     running, traffic = executor(requests(WEB))
     traffic.settle.return_value = {"buy": Settlement(19, 4, "")}
     traffic.stalled = lambda journeys: set() if cure in ("", *restarted) else set(journeys)
-    _, recorded = running.run(SHOP, KILL, SETTINGS)
+    recorded = after_kill(running)
     assert recorded is not None
     assert (restarted, recorded.resumed) == (names, resumed)
     assert running.repairer.stalled == ({"buy"} if cure == "nothing" else set())
@@ -139,7 +134,7 @@ def test_a_journey_whose_check_fails_without_any_fault_is_refused() -> None:
 def test_nothing_is_restarted_or_judged_after_an_interrupt(restarted: list[str]) -> None:
     running, _ = executor(requests(WEB, Failing(1)), failing=[WEB])
     running.repairer.was_interrupted = lambda: True
-    assert (running.run(SHOP, KILL, SETTINGS)[1], restarted) == (None, [])
+    assert (after_kill(running), restarted) == (None, [])
 
 
 @pytest.mark.usefixtures("restarted")
@@ -147,7 +142,7 @@ def test_damage_that_shows_during_the_next_fault_is_traced_to_the_earlier_one() 
     running, _ = executor(requests(API, Failing(10)), failing=[API])
     late, earlier = LateDamage(running.repairer), fault(Scenario.ROLLOUT, API)
     late.note(SHOP, trial(earlier, healthy=-20), 0)
-    running.run(SHOP, KILL, SETTINGS)
+    after_kill(running)
     [sighting] = late.sightings(SHOP)
     assert (sighting.subject, sighting.watch_s > 30) == (earlier.subjects[0], True)
 
@@ -158,7 +153,7 @@ def test_the_outage_of_a_bystander_does_not_become_noise_that_hides_later_ones(
     failing: Failing, is_noise: bool
 ) -> None:
     running, traffic = executor(requests(API, failing))
-    running.run(SHOP, KILL, SETTINGS)
+    after_kill(running)
     assert traffic.add_undisturbed.called is is_noise
 
 
@@ -197,5 +192,5 @@ def test_a_rollback_waits_for_a_failing_caller(monkeypatch: pytest.MonkeyPatch, 
     block = MagicMock()
     block.run.times.injected = 0
     monkeypatch.setattr(execution, "attempts", lambda *_: range(3))
-    running._pause_before_rollback(block, running._expected_to_recover(SHOP, fault(Scenario.ROLLOUT, DB)))
+    running.pause_before_rollback(block, SHOP, fault(Scenario.ROLLOUT, DB))
     assert block.run.monitor.check.call_count == polls
