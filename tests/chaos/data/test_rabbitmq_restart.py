@@ -12,13 +12,13 @@ from evenkeel.chaos.clients.data.systems import rabbitmq
 from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.history.writes import LOST
 from tests.chaos.data import servers
-from tests.chaos.data.checking import Summary, check, wait_for_writes
+from tests.chaos.data.checking import RATE, Summary, check, wait_for_writes
 from tests.chaos.data.servers import RabbitMQ
 
 pytest.importorskip("amqp", reason="amqp is not installed: the extra `rabbitmq`")
 pytestmark = pytest.mark.nightly(part="standalone")  # Erlang starts slowly
 
-WRITES_BEFORE_KILL = 300
+WRITES_BEFORE_KILL = round(3 * RATE)
 """Writes that take 3 s. Erlang buffers its log for 2 s, so a broker that is killed sooner loses its new queue."""
 
 
