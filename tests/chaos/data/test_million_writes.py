@@ -20,7 +20,7 @@ pytestmark = pytest.mark.nightly(part="standalone")
 
 WRITES = 1_000_000
 FAILOVERS = 3
-WRITE_TIMEOUT_S = 1200.0  # 4 minutes on two idle processors
+WRITE_TIMEOUT_S = 1200.0  # between two failovers
 
 
 class SentinelGroup:
