@@ -41,11 +41,12 @@ def test_rolling_update_loses_no_request(chaos: Chaos) -> None:
     set="complete",
 )
 def test_overload_is_shed_and_core_requests_are_served(chaos: Chaos) -> None:
-    """A gateway (HAProxy) stands in front of a service of two pods. Locust sends six times as many bulk requests as it
-    can handle, requests to a function that always fails, and core requests at their usual rate. By default 99 % of the
-    refusals (429 or 503) must come within 50 ms, and every request must get a response. 99 % of the core requests must
-    be served within 0.3 s, and none may fail. Every pod must stay Ready without a restart, and half of the requests to
-    the failing function must be stopped at the gateway. The result is unknown if nothing was refused.
+    """A gateway (HAProxy) stands in front of a service of two pods. Locust sends two to six times as many bulk requests
+    as it can handle (as many as this machine can send on time), requests to a function that always fails, and core
+    requests at their usual rate. By default 99 % of the refusals (429 or 503) must come within 50 ms, and every request
+    must get a response. 99 % of the core requests must be served within 0.3 s, and none may fail. Every pod must stay
+    Ready without a restart, and half of the requests to the failing function must be stopped at the gateway. The result
+    is unknown if nothing was refused.
     """
     overload = chaos.load_test("overload", variant="haproxy")
     assert overload.refusal_p99.within_objective

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from evenkeel.audit.fixtures import Expect, control
 from evenkeel.chaos.checks import acknowledged_writes, audits, coupled_restarts, single_leader
-from evenkeel.chaos.checks.evaluation import evaluate_across_experiments
+from evenkeel.chaos.checks.evaluation import find_violations
 from evenkeel.chaos.result import Result
 
 
@@ -24,7 +24,8 @@ def test_faults_cause_no_new_findings(experiments: Sequence[Result], expect: Exp
     controllers, and temporary findings have 40 s to disappear. Restart counts, which never decrease, and the run's own
     namespace are skipped.
     """
-    evaluate_across_experiments(experiments, audits.CHECK_NAME, expect)
+    new_findings = find_violations(experiments, audits.CHECK_NAME, expect)
+    assert new_findings == []
 
 
 @control(
@@ -41,7 +42,8 @@ def test_no_acknowledged_write_is_lost(experiments: Sequence[Result], expect: Ex
     back with a quorum afterwards: each acknowledged one must exist exactly once, and a later one must have a higher
     resourceVersion than an earlier one.
     """
-    evaluate_across_experiments(experiments, acknowledged_writes.CHECK_NAME, expect)
+    lost_writes = find_violations(experiments, acknowledged_writes.CHECK_NAME, expect)
+    assert lost_writes == []
 
 
 @control(
@@ -57,7 +59,8 @@ def test_there_are_never_two_leaders(experiments: Sequence[Result], expect: Expe
     """In every experiment whose fault may change a leader, the Leases are read every 0.2 s. A new holder may take over
     only after the old one's Lease has expired or was released, and leaseTransitions must count each change.
     """
-    evaluate_across_experiments(experiments, single_leader.CHECK_NAME, expect)
+    second_leaders = find_violations(experiments, single_leader.CHECK_NAME, expect)
+    assert second_leaders == []
 
 
 @control(
@@ -75,4 +78,5 @@ def test_component_restart_causes_no_other_restart(experiments: Sequence[Result]
     pods, on every node, must not change. A leader that could not renew its Lease in the meantime is skipped: it has to
     exit, or there could be two leaders.
     """
-    evaluate_across_experiments(experiments, coupled_restarts.CHECK_NAME, expect)
+    other_restarts = find_violations(experiments, coupled_restarts.CHECK_NAME, expect)
+    assert other_restarts == []

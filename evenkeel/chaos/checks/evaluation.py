@@ -45,13 +45,19 @@ def evaluate(result: Result, expect: Expect) -> None:
         expect(f"Experiment {result.name}", False, result.reason)
 
 
-def evaluate_across_experiments(experiments: Sequence[Result], name: str, expect: Expect) -> None:
-    """Evaluate the check `name` in all experiments that have it. The control is not applicable if none has."""
+def find_violations(experiments: Sequence[Result], name: str, expect: Expect) -> list[Check]:
+    """Report the check `name` of all experiments, and return those that failed and are not waived.
+
+    Raises:
+        NotApplicable: No experiment has this check.
+    """
     matches = [(result, check) for result in experiments for check in result.checks if check.name == name]
     if not matches:
         expect.not_applicable(f"no experiment of this run checks {name}: run the recovery suite too")
     for result, check in matches:
         _evaluate_check(result, check, expect)
+    failed = [(result, check) for result, check in matches if check.affects_verdict and check.verdict == FAIL]
+    return [check for result, check in failed if not expect.is_accepted(check_subject(result, name))]
 
 
 def outage_subject(result: Result, target: Target) -> str:

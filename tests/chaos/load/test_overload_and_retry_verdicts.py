@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import PodSample, WorkloadSample
+from evenkeel.chaos.load.scenarios.overload import flood_rate
 from evenkeel.chaos.load.seconds import TrafficStats
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN
 from tests.chaos.load.test_evaluation import evaluate_metrics, verdict
@@ -91,6 +94,16 @@ def test_restarted_or_unready_pod_fails() -> None:
 
 def test_circuit_breaker_that_never_opens_fails() -> None:
     assert overload_verdict(overload_recording(GOOD_CORE, GOOD_BULK, traffic_stats(10, 0, 10, s500=10))) == FAIL
+
+
+@pytest.mark.parametrize(
+    ("pod_cores", "machine_cores", "locust_cores", "rate"),
+    [(0.3, 2, 0.04, 60), (0.3, 2, 0.02, 120), (0.3, 64, 0.04, 120), (0.3, 1, 0.5, 40), (0.6, 1, 0.5, 80)],
+)
+def test_the_flood_fits_the_machine_but_always_overloads_the_pods(
+    pod_cores: float, machine_cores: float, locust_cores: float, rate: int
+) -> None:
+    assert flood_rate(pod_cores, machine_cores, [TrafficStats(t=0, ok=20, cpu=locust_cores)]) == rate
 
 
 def retries_verdict(**values: float) -> str:

@@ -78,7 +78,7 @@ def test_an_interrupted_experiment_is_reported_and_no_other_starts(settings: Set
 @pytest.mark.integration(waits=True)
 def test_a_waived_violation_fails_no_assertion(settings: Settings, tmp_path: Path) -> None:
     expires = date.today() + timedelta(days=9)
-    waiver = f"control: REC-02, match: '*target app', justification: it has only one replica, owner: shop, expires: {expires}"
+    waiver = f"control: REC-02, selector: {{name: '*app'}}, justification: one replica, owner: shop, expires: {expires}"
     run = run_controls("REC-02,REC-08", PROJECT + LONG_OUTAGE, settings, tmp_path, f"waivers: [{{{waiver}}}]")
     assert [(control["verdict"], len(control["findings"])) for control in run["controls"]] == [
         ("waived", 1),

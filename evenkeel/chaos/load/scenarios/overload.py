@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
+import math
 import time
+from collections.abc import Sequence
 
+from msgspec.structs import replace
+
+from evenkeel.base.cpus import usable_cpus
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.manifests import TEMPLATE_VARIABLES
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.scenario import LoadScenario
-from evenkeel.chaos.load.seconds import quantile
-from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.load.seconds import TrafficStats, quantile
+from evenkeel.chaos.load.traffic import MAX_DURATION_S, Traffic
 from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import resource_path
 
 SERVICE = "kiosk"
@@ -20,7 +26,11 @@ FRAGILE_TRAFFIC_NAME = "fragile"
 BASELINE_DURATION_S = 4.0
 OVERLOAD_DURATION_S = 15.0
 CORE_RATE = 20.0
-BULK_RATE = 150.0  # the service can serve about 25 of these a second
+BULK_CPU_S = 0.015  # of one request, as in fixtures/applications/kiosk/service.py
+MIN_OVERLOAD = 2.0  # times the bulk requests that the pods can serve
+MAX_OVERLOAD = 6.0
+# Of this machine's CPUs. Beside a local cluster, Locust's timers were late from about 10 % on.
+GENERATOR_CPU_SHARE = 0.06
 FRAGILE_RATE = 10.0
 REPLICAS = 2
 
@@ -40,29 +50,29 @@ class Overload(LoadScenario):
     estimated_duration_s = 45
 
     def run(self, context: LoadContext) -> None:
-        context.apply(*context.manifest(SERVICE, **gateway_variables(context.variant)))
+        objects = context.manifest(SERVICE, **gateway_variables(context.variant))
+        context.apply(*objects)
+        deployment = next(manifest for manifest in objects if manifest["kind"] == "Deployment")
+        limits = deployment["spec"]["template"]["spec"]["containers"][0]["resources"]["limits"]
         service = context.workload(SERVICE)
         context.watch(service)
         context.wait_ready(service, REPLICAS)
         context.wait_until_serving(within_s=30, path="/core")
-        host = context.node_port_url()
-        lasts_s = OVERLOAD_DURATION_S + 3 * BASELINE_DURATION_S  # each locust takes some seconds to start
-        core = context.start_traffic(
-            SERVICE, Traffic(host=host, peak=CORE_RATE, hold=lasts_s, parameters={"path": "/core /core /list"})
-        )
+        # The other requests last until they are stopped, so that no Locust starts or ends during the flood.
+        steady = Traffic(host=context.node_port_url(), peak=CORE_RATE, hold=MAX_DURATION_S)
+        core = context.start_traffic(SERVICE, replace(steady, parameters={"path": "/core /core /list"}))
         time.sleep(BASELINE_DURATION_S)
-        began = context.mark("load", f"{BULK_RATE:g} bulk requests a second")
-        for track, rate in ((BULK_TRAFFIC_NAME, BULK_RATE), (FRAGILE_TRAFFIC_NAME, FRAGILE_RATE)):
-            flood = Traffic(
-                host=host, peak=rate, per_user=2, hold=OVERLOAD_DURATION_S, parameters={"path": f"/{track}"}
-            )
-            context.start_traffic(track, flood)
-        for track in (BULK_TRAFFIC_NAME, FRAGILE_TRAFFIC_NAME):
-            context.traffic[track].wait()
+        rate = flood_rate(REPLICAS * float(quantity(limits["cpu"])), usable_cpus(), core.seconds()[1:])
+        fragile = replace(steady, peak=FRAGILE_RATE, per_user=2, parameters={"path": "/fragile"})
+        context.start_traffic(FRAGILE_TRAFFIC_NAME, fragile)
+        bulk = replace(steady, peak=rate, hold=OVERLOAD_DURATION_S, parameters={"path": "/bulk"})
+        flood = context.start_traffic(BULK_TRAFFIC_NAME, bulk)
+        began = context.mark("load", f"{rate} bulk requests a second", at=flood.seconds()[0].t)
+        flood.wait()
         context.mark("ended", f"the flood, after {time.monotonic() - began:.0f} s")
+        core.stop()
         pods = context.rest.items(resource_path("pods", context.namespace), Pod, {"labelSelector": f"app={SERVICE}"})
         context.values["restarts"] = sum(pod.restarts for pod in pods)
-        core.wait()
 
     def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
         track = recording.subject
@@ -84,7 +94,7 @@ class Overload(LoadScenario):
         baseline_p99, p99 = (track.stats_between(*span).quantile(0.99) for span in ((0.0, start), (start, end)))
         description = f"99 % of core requests within {p99 or 0:.3f} s ({baseline_p99 or 0:.3f} s before)"
         evaluation.add_figure("core", description, p99, 0.3, unit="s")
-        evaluation.add_errors("core-failed", track, start, prefix="core requests: ")
+        evaluation.add_errors("core-failed", track, prefix="core requests: ")
         restarts = recording.values["restarts"]
         evaluation.add_figure(
             "upstream-restarts", f"{restarts:.0f} restart(s) of the service's containers", restarts, 0
@@ -97,6 +107,18 @@ class Overload(LoadScenario):
         )
         share = short_circuited / fragile.requests if fragile.requests else None
         evaluation.add_figure("broken-circuit", description, share, 0.5, unit="of them", at_least=True)
+
+
+def flood_rate(pod_cores: float, machine_cores: float, baseline: Sequence[TrafficStats]) -> int:
+    """Return the bulk requests a second that this machine can send on time, but always enough for an overload.
+
+    `pod_cores` is the sum of the service's CPU limits. The `baseline` shows how much CPU Locust needs for a request.
+    """
+    capacity = pod_cores / BULK_CPU_S
+    cpu_s = sum(second.cpu for second in baseline)
+    requests_per_core = sum(second.requests for second in baseline) / cpu_s if cpu_s else math.inf
+    affordable = GENERATOR_CPU_SHARE * machine_cores * requests_per_core
+    return math.ceil(min(max(affordable, MIN_OVERLOAD * capacity), MAX_OVERLOAD * capacity))
 
 
 def gateway_variables(variant: str) -> dict[str, str]:
