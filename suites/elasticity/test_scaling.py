@@ -115,7 +115,7 @@ def test_doubling_the_pods_nearly_doubles_throughput(chaos: Chaos) -> None:
     set="complete",
 )
 def test_manual_scaling_loses_no_request(chaos: Chaos) -> None:
-    """A service created for the run is scaled from 2 to 5 replicas and back while locust sends 100 requests a second,
+    """A service created for the run is scaled from 2 to 5 replicas and back under up to 100 requests a second,
     each on a connection of its own. Errors must stay within the policy's limit for ELA-05, by default 0.
     """
     scaling = chaos.load_test("manual-scaling")

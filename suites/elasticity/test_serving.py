@@ -16,7 +16,7 @@ from evenkeel.testing import Chaos, control
     set="complete",
 )
 def test_rolling_update_loses_no_request(chaos: Chaos) -> None:
-    """At 100 requests per second, a service created for the run is updated, restarted, updated again during an update,
+    """Under steady load, a service created for the run is updated, restarted, updated again during an update,
     and updated to an image that doesn't exist and to a version that never becomes Ready; the bad updates are rolled
     back. Errors must stay within the policy's limit for ELA-06, by default 0. At any time at least as many pods must
     be Ready as maxUnavailable requires, and no more may exist than maxSurge allows. No pod of a bad version may get

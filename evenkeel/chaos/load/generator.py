@@ -6,14 +6,32 @@ So a recording with fewer requests than intended tested a smaller load than it c
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 
+from evenkeel.base.cpus import usable_cpus
 from evenkeel.base.result.loads import Generator
 from evenkeel.chaos.clients.traffic.recording import MAX_SATURATED_TIME_FRACTION, is_saturated
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 
+# Of this machine's CPUs. Beside a local cluster, Locust's timers were late from about 10 % on.
+GENERATOR_CPU_SHARE = 0.06
+USUAL_REQUESTS_PER_CORE = 400.0  # a second, each on a new connection, as measured beside the lab
 MAX_UNSENT_S = 1.0
 """The seconds of peak load that may be missing, because a second counts in full for users that started within it."""
+
+
+def affordable_rate(machine_cores: float, baseline: Sequence[TrafficStats] = ()) -> float:
+    """Return the requests a second that a machine can send on time, by their cost in `baseline` or else the usual."""
+    cpu_s = sum(second.cpu for second in baseline)
+    requests_per_core = sum(second.requests for second in baseline) / cpu_s if cpu_s else USUAL_REQUESTS_PER_CORE
+    return GENERATOR_CPU_SHARE * machine_cores * requests_per_core
+
+
+def fitted_rates(*rates: float) -> list[int]:
+    """Return simultaneous request rates, reduced in proportion if this machine can't send all of them on time."""
+    share = min(1.0, affordable_rate(usable_cpus()) / sum(rates))
+    return [math.ceil(rate * share) for rate in rates]
 
 
 def summarize(seconds: Sequence[TrafficStats]) -> Generator:

@@ -6,6 +6,7 @@ import time
 
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.generator import fitted_rates
 from evenkeel.chaos.load.manifests import remove_rollout_safeguards
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.scenario import LoadScenario
@@ -17,7 +18,7 @@ REQUESTS_PER_S = 100.0
 
 
 class ManualScaling(LoadScenario):
-    """A scenario that scales a Deployment from 2 to 5 replicas and back, at 100 requests a second."""
+    """A scenario that scales a Deployment from 2 to 5 replicas and back under load."""
 
     name = "manual-scaling"
     title = "A service is scaled up and down by hand under load"
@@ -33,9 +34,10 @@ class ManualScaling(LoadScenario):
         if context.variant == "careless":
             remove_rollout_safeguards(deployment, service)
         subject = context.deploy(deployment, service)
-        context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=REQUESTS_PER_S, hold=90))
+        [rate] = fitted_rates(REQUESTS_PER_S)
+        context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=rate, hold=90))
         time.sleep(4)
-        context.mark("load", f"{REQUESTS_PER_S:g} requests a second")
+        context.mark("load", f"{rate} requests a second")
         for size in (SCALED_REPLICAS, INITIAL_REPLICAS):
             context.scale(subject, size)
             context.wait_ready(subject, size)

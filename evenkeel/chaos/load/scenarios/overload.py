@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from evenkeel.base.cpus import usable_cpus
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.generator import affordable_rate
 from evenkeel.chaos.load.manifests import TEMPLATE_VARIABLES
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.scenario import LoadScenario
@@ -29,8 +30,6 @@ CORE_RATE = 20.0
 BULK_CPU_S = 0.015  # of one request, as in fixtures/applications/kiosk/service.py
 MIN_OVERLOAD = 2.0  # times the bulk requests that the pods can serve
 MAX_OVERLOAD = 6.0
-# Of this machine's CPUs. Beside a local cluster, Locust's timers were late from about 10 % on.
-GENERATOR_CPU_SHARE = 0.06
 FRAGILE_RATE = 10.0
 REPLICAS = 2
 
@@ -115,9 +114,7 @@ def flood_rate(pod_cores: float, machine_cores: float, baseline: Sequence[Traffi
     `pod_cores` is the sum of the service's CPU limits. The `baseline` shows how much CPU Locust needs for a request.
     """
     capacity = pod_cores / BULK_CPU_S
-    cpu_s = sum(second.cpu for second in baseline)
-    requests_per_core = sum(second.requests for second in baseline) / cpu_s if cpu_s else math.inf
-    affordable = GENERATOR_CPU_SHARE * machine_cores * requests_per_core
+    affordable = affordable_rate(machine_cores, baseline)
     return math.ceil(min(max(affordable, MIN_OVERLOAD * capacity), MAX_OVERLOAD * capacity))
 
 

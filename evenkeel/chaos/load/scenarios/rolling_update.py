@@ -7,6 +7,7 @@ from typing import Any
 
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.generator import fitted_rates
 from evenkeel.chaos.load.manifests import remove_rollout_safeguards
 from evenkeel.chaos.load.recording import END_OF_TIME, Recording, ServiceRecording
 from evenkeel.chaos.load.sampler import Workload
@@ -24,7 +25,7 @@ BAD_VERSIONS = ("bad image", "never ready")
 
 
 class RollingUpdate(LoadScenario):
-    """A scenario that updates three replicas at 100 requests a second, and checks maxUnavailable and maxSurge."""
+    """A scenario that updates three replicas under load, and checks maxUnavailable and maxSurge."""
 
     name = "rolling-update"
     title = "A service is updated under load"
@@ -43,9 +44,10 @@ class RollingUpdate(LoadScenario):
             # However fast kube-proxy is, there is no backend until a new container runs.
             deployment["spec"]["strategy"] = {"rollingUpdate": {"maxUnavailable": "100%", "maxSurge": 0}}
         subject = context.deploy(deployment, service, every_s=0.25, rollout=True)
-        context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=REQUESTS_PER_S, hold=240))
+        [rate] = fitted_rates(REQUESTS_PER_S)
+        context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=rate, hold=240))
         time.sleep(3)
-        context.mark("load", f"{REQUESTS_PER_S:g} requests a second")
+        context.mark("load", f"{rate} requests a second")
         _complete_rollout(context, subject, "update", _version_patch("2"))
         if context.variant == "reference":
             _complete_rollout(context, subject, "restart", _version_patch("2, restarted"))

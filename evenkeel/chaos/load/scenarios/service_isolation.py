@@ -6,6 +6,7 @@ import time
 
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
+from evenkeel.chaos.load.generator import fitted_rates
 from evenkeel.chaos.load.manifests import NODE_PORTS
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.scenario import LoadScenario
@@ -33,12 +34,11 @@ class ServiceIsolation(LoadScenario):
     def run(self, context: LoadContext) -> None:
         subject = context.deploy(*context.manifest())
         neighbour = context.deploy(*context.manifest(name=NEIGHBOUR_SERVICE, node_port=NODE_PORTS[1]), port_index=1)
-        context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=REQUESTS_PER_S, hold=180))
-        context.start_traffic(NEIGHBOUR_SERVICE, Traffic(host=context.node_port_url(1), peak=NEIGHBOUR_RATE, hold=180))
+        rate, neighbour_rate = fitted_rates(REQUESTS_PER_S, NEIGHBOUR_RATE)
+        context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=rate, hold=180))
+        context.start_traffic(NEIGHBOUR_SERVICE, Traffic(host=context.node_port_url(1), peak=neighbour_rate, hold=180))
         time.sleep(4)
-        context.mark(
-            "load", f"{REQUESTS_PER_S:g} requests a second at the service, {NEIGHBOUR_RATE:g} at its neighbour"
-        )
+        context.mark("load", f"{rate} requests a second at the service, {neighbour_rate} at its neighbour")
         context.scale(subject, SCALED_REPLICAS)
         context.wait_ready(subject, SCALED_REPLICAS)
         context.mark("acted", "released")
