@@ -125,8 +125,9 @@ def _services(run: Run) -> list[ServiceResult]:
 
 
 def _has_inconclusive_faults(run: Run) -> bool:
-    """A fault that is beyond the run's namespace was never expected to have a verdict."""
+    """A fault or a load test that is beyond the run's namespace was never expected to have a verdict."""
     verdicts = [fault.verdict for fault in run.experiments if fault.reason_code is not ReasonCode.NEEDS_CLUSTER]
+    verdicts += [load.verdict for load in run.loads if load.reason_code is not ReasonCode.NEEDS_CLUSTER]
     return Verdict.UNKNOWN in verdicts or bool(missing(_services(run)))
 
 

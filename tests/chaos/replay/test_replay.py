@@ -13,6 +13,7 @@ from typer.testing import CliRunner
 
 from evenkeel.base.result.model import Control, Run, State, Summary
 from evenkeel.base.result.plan import PlanResult, WeaknessKind
+from evenkeel.base.result.verdict import decide
 from evenkeel.chaos.clients.outages import Outage
 from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.prove import causes, control_group
@@ -177,3 +178,10 @@ def test_a_run_does_not_pass_by_the_part_that_has_a_history(pod_kill: Path, fiel
     run = runs.read_run(pod_kill.with_name(runs.RUN_FILE))
     runs.write_run(msgspec.structs.replace(run, **{field: value}), pod_kill.parent)
     assert judge(pod_kill.parent, "extends: lab")[0] == 5
+
+
+def test_a_load_test_without_a_verdict_has_the_same_exit_code_live_and_replayed(tmp_path: Path) -> None:
+    live = unpack("autoscaling", tmp_path / "run")
+    assert judge(tmp_path / "run", "objectives: [{name: new, query: up, min: 1}]") == (5, [UNKNOWN])
+    live.loads[0].verdict = UNKNOWN
+    assert decide(live, 0).exit_code == 5
