@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -21,11 +22,12 @@ from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.experiment.conclusion import disruptions, history_file
 from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation
 from evenkeel.chaos.experiment.conclusion.history_file import HistoryError
+from evenkeel.chaos.faults.catalogue import all_faults
 from evenkeel.chaos.load import judge as load_judge
 from evenkeel.chaos.load.recording import LoadHistory
 from evenkeel.chaos.prove.fault_history import FaultHistory
 from evenkeel.chaos.prove.findings import Findings
-from evenkeel.chaos.result import UNKNOWN, Result
+from evenkeel.chaos.result import PASS, UNKNOWN, Result
 
 AnyHistory = History | FaultHistory | Observation | LoadHistory
 
@@ -41,11 +43,12 @@ def replay(run: Run, directory: Path, policy: Path | None = None) -> Run:
     """
     results: list[Result] = []
     findings, plan = Findings(), run.plan
+    shared = {saved.history for saved in run.experiments if saved.name == REMAINDER}  # by an observation's results
     for saved in run.experiments:
         if not saved.history:
             unknown = Result(name=saved.name, fault=saved.fault, verdict=UNKNOWN, reason=_no_history(saved))
-            results.append(saved if saved.injected is None else unknown)
-        elif saved.observed is None or saved.name == REMAINDER:  # all results of an observation share its history
+            results.append(saved if saved.injected is None and saved.verdict != PASS else unknown)
+        elif saved.name == REMAINDER or saved.history not in shared:
             with _opened(saved, directory, policy) as (history, limits):
                 if isinstance(history, History):
                     results.append(_judge_block(saved, history, limits))
@@ -70,9 +73,9 @@ def _opened(saved: Result | Load, directory: Path, policy: Path | None) -> Itera
     """Yield the history of a result, and the policy by which to judge it."""
     path = directory / Path(saved.history or "").name
     history: AnyHistory = history_file.load(path, AnyHistory)
-    built_in = history.policy.extends
-    detected = built_in if built_in in profiles.built_in_names() else profiles.DEFAULT_PROFILE
     try:
+        built_in = history.policy.extends
+        detected = built_in if built_in in profiles.built_in_names() else profiles.DEFAULT_PROFILE
         if isinstance(history, Observation):
             is_own = history.clock.format_timestamp(history.period.start) == saved.started
         else:
@@ -83,11 +86,14 @@ def _opened(saved: Result | Load, directory: Path, policy: Path | None) -> Itera
         yield history, history.policy if policy is None else profiles.load(policy=policy, detected=detected)
     except ProfileError:
         raise
-    except (LookupError, ArithmeticError, ValueError) as error:  # its types were validated, but not how they relate
+    except (LookupError, ArithmeticError, ValueError, OSError) as error:  # only its types were validated
         raise HistoryError(f"{path} contradicts itself ({error!r}); use the file as Evenkeel wrote it") from error
 
 
 def _judge_block(saved: Result, history: History, policy: Profile) -> Result:
+    if re.fullmatch(r"F-\d+", fault := history.experiment.fault) and fault not in all_faults():
+        reason = f"this version of Evenkeel lacks the checks of {fault}"
+        return Result(name=saved.name, fault=fault, verdict=UNKNOWN, reason=reason)
     audit = next((check for check in saved.checks if check.name == audits.CHECK_NAME), None)  # it ran around the block
     result = judge(history, policy).with_facts(audit=audit).result()
     return replace(result, services=_accepted(result.services, history.policy, policy)) if saved.test else result

@@ -11,7 +11,7 @@ from evenkeel.cli.disruption import DISRUPTION_OPTIONS, Settings, build_settings
 from evenkeel.cli.output import exit_with_error
 
 _SHARED = DISRUPTION_OPTIONS | options.OBSERVATION_OPTIONS
-_CLUSTER_OPTIONS = ("kubeconfig", "context", "policy", "profile")
+_CLUSTER_OPTIONS = ("kubeconfig", "context", "policy", "profile", "prometheus_url")
 _PROBE_OPTIONS = ("app_url", "app_header", "app_ca", "app_expect")
 DURING_OPTIONS: options.OptionGroup = {
     **{name: _SHARED[name] for name in ("cluster", *_CLUSTER_OPTIONS, "run_dir", *_PROBE_OPTIONS, "app_rate")},

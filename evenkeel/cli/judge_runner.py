@@ -70,4 +70,4 @@ def _exit_status(run: Run) -> tuple[int, str]:
     elif not any(result.verdict in (Verdict.PASS, Verdict.WAIVED) for result in faults.experiments):
         outcomes.append((verdict.EXIT_NOTHING_EVALUATED, ""))
     code = verdict.worst_exit_code(code for code, _ in outcomes)
-    return next(outcome for outcome in outcomes if outcome[0] == code)
+    return code, "; ".join(dict.fromkeys(reason for own, reason in outcomes if own and reason))

@@ -18,7 +18,7 @@ import msgspec
 from allure_commons.model2 import Label, Parameter, Status, StatusDetails, TestResult, TestStepResult
 from attr import asdict
 
-from evenkeel.base.result.model import Control, Experiment, Load, Run, Target, Verdict, parse_timestamp
+from evenkeel.base.result.model import Control, Experiment, Load, Run, State, Target, Verdict, parse_timestamp
 from evenkeel.report import services, wording
 from evenkeel.report.markdown import prose
 
@@ -50,6 +50,9 @@ def render(run: Run) -> dict[str, bytes]:
     files = metadata_files(run)
     results = [control_result(run, control) for control in services.with_controls(run)]
     results += [_experiment_result(run, experiment) for experiment in run.experiments]
+    if run.state is not State.FINISHED or (run.plan is not None and not run.plan.complete):
+        names = {"name": "the run is complete", "fullName": "evenkeel.run.complete"}
+        results.append(_result(run, Verdict.UNKNOWN, wording.headline(run), {"epic": "Run"}, **names))
     for index, result in enumerate(results):
         name = wording.printable(result.fullName)
         result.uuid = str(uuid.uuid5(_UUID_NAMESPACE, f"{run.id} {index} {name}"))

@@ -95,11 +95,14 @@ def _saved_histories_give_the_live_result(monkeypatch: pytest.MonkeyPatch) -> No
     """Make each experiment of these tests also a test of the file format."""
     save = history_file.save
 
+    def without_texts(result: object) -> object:
+        return json.loads(msgspec.json.encode(result), object_hook=lambda item: item | {"reason": "", "message": ""})
+
     def save_and_compare(history: msgspec.Struct, path: Path) -> None:
         save(history, path)
         loaded = history_file.load(path, type(history))
         if isinstance(history, History):
             live, saved = (judge(copy, copy.policy).result() for copy in (history, loaded))
-            assert msgspec.json.decode(msgspec.json.encode(saved)) == msgspec.json.decode(msgspec.json.encode(live))
+            assert without_texts(saved) == without_texts(live)
 
     monkeypatch.setattr(history_file, "save", save_and_compare)

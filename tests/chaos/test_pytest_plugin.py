@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gzip
 import json
 import sys
 from collections.abc import Callable
@@ -363,3 +364,19 @@ def test_it(chaos):
     assert (session.outcomes, session.seen) == ({"it": "failed"}, ["the end"])
     [block] = experiments()
     assert (block["verdict"], Path("out", block["history"]).exists()) == ("unknown", True)
+
+
+def test_a_history_has_no_message_of_an_exception(run: Run, api: FakeApi) -> None:
+    api.app_outage_s = 1.0
+    tests = """
+def get():
+    assert time.monotonic() > api.app_recovers_at, "a private body"
+
+def test_it(chaos):
+    with chaos.client(get), chaos.fault("pod-kill"):
+        pass
+    assert False, "a private body"
+"""
+    run(tests, f"{ALLOW} --run-dir=out")
+    saved = gzip.decompress(Path("out", experiments()[0]["history"]).read_bytes())
+    assert (b"AssertionError" in saved, b"private" in saved) == (True, False)

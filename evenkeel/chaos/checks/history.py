@@ -15,7 +15,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
-from evenkeel.base.profile.fields import Traffic
+from evenkeel.base.profile.fields import Stop, Traffic
 from evenkeel.base.result.services import ServiceResult
 from evenkeel.chaos.checks.outage_limit import ClientLimits
 from evenkeel.chaos.checks.record import Decision, ExperimentRecord
@@ -145,6 +145,7 @@ def judging_keys(policy: Profile) -> Profile:
         stock_timings=policy.stock_timings,
         accept_untested=policy.accept_untested,
         traffic=Traffic(max_outage_s=policy.traffic.max_outage_s, observe_only=policy.traffic.observe_only),
+        inside=policy.inside,
         objectives=policy.objectives,
         corroboration=policy.corroboration,
     )
@@ -152,16 +153,16 @@ def judging_keys(policy: Profile) -> Profile:
 
 def client_keys(policy: Profile) -> dict[str, int]:
     """Return a checksum for each key of a policy that defines requests. Only a new run can apply a change of one."""
-    keys: dict[str, object] = {
-        f"probes of {service}": [(probe.redacted(), probe.expect_text) for probe in probes]
-        for service, probes in policy.probes.items()
-    }
+    keys: dict[str, object] = {f"probes of {service}": probes for service, probes in policy.probes.items()}
     keys |= {f"journey {PurePath(journey).name}": None for journey in policy.journeys}
+    if policy.stop != Stop():
+        keys["stop conditions"] = policy.stop
     traffic = replace(policy.traffic, locustfile=PurePath(policy.traffic.locustfile).name)
     for name in ("locustfile", "users", "timeout_s"):
         if getattr(traffic, name) != getattr(Traffic(), name):
             keys[f"traffic.{name}"] = getattr(traffic, name)
-    return {name: zlib.crc32(msgspec.json.encode(value)) for name, value in keys.items()}
+    # With so few bits, a checksum can't confirm the guess of a secret.
+    return {name: zlib.crc32(msgspec.json.encode(value)) & 0xFFFF for name, value in keys.items()}
 
 
 def unapplied(recorded: Mapping[str, int], policy: Profile) -> list[str]:

@@ -35,7 +35,7 @@ from evenkeel.chaos.history.calls import by_name
 from evenkeel.chaos.history.metrics import Metrics
 from evenkeel.chaos.history.observer import LEASES
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.result import Check, Result, Target, parse_timestamp
+from evenkeel.chaos.result import NOT_APPLICABLE, Check, Result, Target, parse_timestamp
 
 
 def judge(history: History, policy: Profile, others: Sequence[Target] = ()) -> Conclusion:
@@ -77,6 +77,9 @@ def judge(history: History, policy: Profile, others: Sequence[Target] = ()) -> C
 
 def _without_limits(history: History, policy: Profile, shown: Sequence[Target]) -> Result:
     corroboration, checks = corroborate(history.metrics, policy.corroboration.errors, shown)
+    if policy.objectives and history.record.injected:
+        message = "the policy's objectives apply only where its limits do; in a test, pass probes=True"
+        checks.append(Check(name=objectives.CHECK_NAME, verdict=NOT_APPLICABLE, message=message, affects_verdict=False))
     return replace(
         history.experiment,
         phases=recoveries.phases(history.cluster.steps, history.times.injected, history.clock),
@@ -111,7 +114,7 @@ def _measure(history: History, policy: Profile) -> Result:
             *recoveries.checks(history, policy),
             *in_cluster.coverage_checks(history.probes),
             *locust_checks,
-            *_objectives(history, policy),
+            *objectives.checks(policy.objectives, history.objectives),
             *prometheus_checks,
         ],
         phases=recoveries.phases([*cluster.steps, *_ends_of_outages(history, targets)], injected, history.clock),
@@ -154,14 +157,6 @@ def _writes(history: History) -> Iterator[Check]:
     if history.api_writes is not None:
         samples = () if history.probes.outside is None else history.probes.outside.samples["api-write"]
         yield acknowledged_writes.of_api(samples, history.api_writes, history.times, history.clock)
-
-
-def _objectives(history: History, policy: Profile) -> Iterator[Check]:
-    for objective in policy.objectives:
-        outcome = objectives.evaluate(objective, history.objectives)
-        yield Check(
-            name=objectives.CHECK_NAME, subject=objective.name, verdict=outcome.verdict, message=outcome.message
-        )
 
 
 def _declared_checks(history: History) -> Sequence[FaultCheck]:
@@ -209,6 +204,10 @@ def _unrecorded(history: History, policy: Profile) -> Iterator[str]:
     yield from unapplied(history.client_keys, policy)
     if history.probes.since == NEVER and set(policy.objectives) - set(history.policy.objectives):
         yield "the run did not have this policy's objectives; run it again"
+    if routes := sorted(set(policy.inside) - set(history.policy.inside)):
+        yield f"the run did not probe {', '.join(routes)} from inside; run it again"
+    if history.experiment.test and history.test is None:
+        yield "the outcome of its test was not saved"
     fault = history.experiment.fault
     for objective in {check.objective for check in by_type(_declared_checks(history), Eventually)}:
         if policy.budget(fault, objective) < (waited_s := history.policy.budget(fault, objective)):

@@ -26,6 +26,7 @@ from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import MAX_LAG_S
 from evenkeel.chaos.clients.probes.supervision import Supervisor
+from evenkeel.chaos.clients.traffic import objectives
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.experiment.block_clients import BlockClients
 from evenkeel.chaos.experiment.conclusion.disruptions import (
@@ -36,6 +37,7 @@ from evenkeel.chaos.experiment.conclusion.disruptions import (
     period_of,
 )
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import own_traffic
 from evenkeel.chaos.experiment.measuring.baseline import Baseline
 from evenkeel.chaos.history.cluster_history import ClusterHistory, NodeState
 from evenkeel.chaos.history.follower import Follower, ReadGap
@@ -85,11 +87,15 @@ class ObservingClients(BlockClients):
 
         Raises:
             NotMeasuredError: A probe fails already.
+            ObjectiveError: An objective of the policy can't be evaluated.
             ProbeError: The probe pods can't be started.
             ClusterError: The nodes or pods can't be read.
             ProberError: The prober did not start.
         """
         cluster, subjects, directory = self.plan.cluster, self.plan.subjects, self.run.settings.samples_directory()
+        self.measurement.objectives = objectives.configured(self.run.settings, self.plan.profile, cluster)
+        if self.measurement.objectives is not None:
+            self.measurement.objectives.check()
         self._clients.callback(self._follower.stop)
         self._follower.start()
         if inside := [subject.target for subject in subjects if subject.inside]:
@@ -132,6 +138,7 @@ class ObservingClients(BlockClients):
         if self._pods is not None:
             self._pods.finish(period.end)
         self._clients.close()
+        own_traffic.finish(self.measurement, period.start, period.end)
         history = self._follower.history
         self.disruptions = find_disruptions(history.episodes, history.losses, self.plan.detection_s)
         subjects = [dataclasses.replace(subject, target=subject.target.public) for subject in self.plan.subjects]
@@ -156,6 +163,7 @@ class ObservingClients(BlockClients):
             policy=judging_keys(self.plan.profile),
             client_keys=client_keys(self.plan.profile),
             clock=self._clock,
+            readings=self.measurement.objective_readings,
             checks=[*checks, *self._gap_checks([*breaks, *self._uncovered(from_pods)], gaps, was_current=was_current)],
             unprobed=self.plan.unprobed,
             continuous=not breaks,

@@ -63,6 +63,8 @@ def test_an_outage_over_its_limit_fails_and_is_attributed(during: During, shop: 
     assert (status, [each.name for each in run.experiments if each.verdict == "fail"]) == (1, ["pod-deletion"])
     Path("lenient.yaml").write_text("tiers: {standard: {max_outage: 60s}}")
     assert CliRunner().invoke(report.app, ["judge", "run", "--policy=lenient.yaml"]).exit_code == 0
+    Path("more.yaml").write_text(Path("lenient.yaml").read_text() + "\nobjectives: [{name: new, query: up, min: 1}]")
+    assert CliRunner().invoke(report.app, ["judge", "run", "--policy=more.yaml"]).exit_code == 5
 
 
 def test_the_command_is_not_run_while_requests_fail(during: During, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -118,6 +118,7 @@ def test_a_lower_limit_applies_to_the_faults_of_a_plan(tmp_path: Path) -> None:
         ("budgets: {F-01: {replacement-ready: 0.1}}", 1, FAIL),
         ("objectives: [{name: new, query: up, min: 1}]", 5, UNKNOWN),
         ("probes: {reference/web: [{path: /cart}]}", 5, UNKNOWN),
+        ("stop: {outage_s: 0.01}", 5, UNKNOWN),
         ("traffic: {timeout_s: 0.1}", 5, UNKNOWN),
         ("corroboration: {errors: [{name: new, failed: a, all: b}]}", 5, UNKNOWN),
     ],
@@ -145,6 +146,7 @@ DAMAGE: dict[str, Callable[[bytes], bytes]] = {
     "one bit flipped": lambda content: content[:999] + bytes([content[999] ^ 1]) + content[1000:],
     "nested too deeply": lambda _: gzip.compress(b"[" * 100_000),
     "of another fault": edited(b'"name":"pod-kill"', b'"name":"node-drain"'),
+    "with an impossible clock": edited(b'"offset_s":', b'"offset_s":1e18,"was":'),
     "of another version": edited(b"history/v1", b"history/v2"),
     "without the calls of a target": edited(b'"api-read":[', b'"other":['),
 }

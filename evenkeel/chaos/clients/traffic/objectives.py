@@ -14,7 +14,7 @@ from evenkeel.base.profile.fields import Objective
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Verdict
 from evenkeel.chaos.safety import promql
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
@@ -152,6 +152,14 @@ def configured(settings: Settings, profile: Profile, cluster: Cluster) -> Object
     if prometheus is None:
         raise ObjectiveError(profile.objectives[0], "no Prometheus is configured; name one with --prometheus-url")
     return Objectives(profile.objectives, prometheus)
+
+
+def checks(objectives: Sequence[Objective], readings: Mapping[str, Reading]) -> list[Check]:
+    """Return the check of each objective."""
+    return [
+        Check(name=CHECK_NAME, subject=outcome.objective.name, verdict=outcome.verdict, message=outcome.message)
+        for outcome in (evaluate(objective, readings) for objective in objectives)
+    ]
 
 
 def evaluate(objective: Objective, readings: Mapping[str, Reading]) -> Outcome:

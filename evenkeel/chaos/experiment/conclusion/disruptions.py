@@ -23,9 +23,10 @@ from evenkeel.chaos.checks.series import Series
 from evenkeel.chaos.checks.verdict import decide
 from evenkeel.chaos.clients.outages import Interval, Window, overlap
 from evenkeel.chaos.clients.prober import config
+from evenkeel.chaos.clients.traffic import objectives
 from evenkeel.chaos.history.cluster_history import SETTLE_S
 from evenkeel.chaos.history.fault_times import Clock
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Proof, Result, Target
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Corroboration, Proof, Result, Target
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, ServiceNames, allowed_outage
 
@@ -61,6 +62,7 @@ class Observation(Struct, frozen=True, kw_only=True, tag_field="format", tag="ev
     policy: Profile
     clock: Clock
     client_keys: Mapping[str, int] = {}
+    readings: Mapping[str, objectives.Reading] = {}  # by the query of an objective
     checks: Sequence[Check] = ()
     unprobed: Sequence[str] = ()
     continuous: bool = True  # false: the samples may lack a period without showing it
@@ -174,7 +176,10 @@ def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]
         finished=observation.clock.format_timestamp(period.end),
         targets=targets,
         unprobed=list(observation.unprobed),
-        checks=list(observation.checks),
+        checks=[*observation.checks, *objectives.checks(observation.policy.objectives, observation.readings)],
+        corroboration=Corroboration(
+            reason="Evenkeel injected no fault; Prometheus judges only the policy's objectives"
+        ),
     )
     return _judged(result)
 

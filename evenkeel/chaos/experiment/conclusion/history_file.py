@@ -29,7 +29,7 @@ class HistoryError(Exception):
 
 def save(history: msgspec.Struct, path: Path) -> None:
     """Write a history that only the user can read. Raises `HistoryError`, also if it has more than `MAX_MIB`."""
-    content = json.dumps(msgspec.to_builtins(history), separators=(",", ":")).encode()
+    content = json.dumps(_without_messages(msgspec.to_builtins(history)), separators=(",", ":")).encode()
     if len(content) > MAX_MIB * MIB:
         raise HistoryError(f"{path} would be larger than {MAX_MIB} MiB; send fewer requests")
     try:
@@ -37,6 +37,20 @@ def save(history: msgspec.Struct, path: Path) -> None:
         write_atomically(path, gzip.compress(content, compresslevel=6))
     except OSError as error:
         raise HistoryError(f"{path} can't be written: {error.strerror or error}") from error
+
+
+def _without_messages(value: Any) -> Any:
+    """Keep only the type of each call's error and of a test's failure. Their messages may quote a header or a body."""
+    if isinstance(value, list | tuple):
+        return list(map(_without_messages, value)) if value and isinstance(value[0], dict | list | tuple) else value
+    if not isinstance(value, dict):
+        return value
+    match value:
+        case {"duration_s": _, "error": str(error)}:
+            return value | {"error": error.partition(": ")[0]}
+        case {"format": _, "test": [verdict, str(reason)]}:
+            value = value | {"test": [verdict, reason.partition(": ")[0]]}
+    return {key: _without_messages(item) for key, item in value.items()}
 
 
 def load(path: Path, kind: Any = History) -> Any:
