@@ -20,7 +20,7 @@ import pytest
 from allure_commons.model2 import Attachment, Label, Link, Status, StatusDetails
 
 from evenkeel.base.confidentiality import private_files, redact
-from evenkeel.base.result.model import Control, Experiment, Load
+from evenkeel.base.result.model import Control, Experiment, Load, State
 from evenkeel.report import allure, failed_tests, timeline, wording
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES, Recorder
 
@@ -55,10 +55,13 @@ class AllureResults:
         self._item = item
         return (yield)
 
-    def pytest_sessionfinish(self) -> None:
+    def pytest_sessionfinish(self, exitstatus: int) -> None:
         """Write the environment, the categories, and the collection errors, which allure-pytest leaves out."""
         self._recorder.assemble()
-        uncollected = msgspec.structs.replace(self._recorder.run, controls=self._uncollected, experiments=[])
+        state = State.INTERRUPTED if exitstatus == pytest.ExitCode.INTERRUPTED else State.FINISHED
+        uncollected = msgspec.structs.replace(
+            self._recorder.run, controls=self._uncollected, experiments=[], state=state
+        )
         for name, content in allure.render(uncollected).items():
             private_files.write(self._directory / name, content)
 

@@ -352,7 +352,8 @@ def _verdict_of(weakness: Weakness) -> Verdict:
 
 
 def _check(weakness: Weakness, verdict: Verdict) -> Check:
-    message = describe_weakness(weakness) + (f" Not confirmed: {weakness.doubt}." if weakness.doubt else "")
+    doubt = f". Not confirmed: {weakness.doubt}" if weakness.doubt else ""
+    message = describe_weakness(weakness).removesuffix(".") + doubt
     return Check(name=weakness.kind, subject=weakness.service, verdict=verdict, message=message)
 
 

@@ -146,6 +146,10 @@ def test_services_that_call_each_other_do_not_excuse_each_other() -> None:
     assert found(KILL, requests(WEB, Failing(1)), requests(API, Failing(1)), shop=cycle)
 
 
+def test_new_requests_that_hang_in_a_silence_show_a_missing_timeout() -> None:
+    assert found(SILENT, requests(WEB, hanging(0, 10)), pods=[old_pod(WEB)]) == {(Kind.MISSING_TIMEOUT, WEB, DB)}
+
+
 @pytest.mark.parametrize(
     "periods",
     [[hanging(-0.5, 1), Failing(1, 20)], [Failing(1, 20, duration_s=5)], [Failing(1, 6), hanging(6, 10)]],

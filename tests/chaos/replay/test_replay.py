@@ -83,7 +83,7 @@ def test_the_recordings_give_the_results_of_their_live_runs(name: str, tmp_path:
     ("name", "owner", "attribute", "broken"),
     [
         ("faults", Outage, "exceeds", lambda outage, limit_s: outage.proven_s >= limit_s),
-        ("dependency-broken", causes, "hanging", lambda *_: None),
+        ("dependency-broken", causes, "started_without", lambda *_: []),
         ("overloaded", control_group, "overload", lambda *_: ""),
     ],
 )

@@ -57,7 +57,7 @@ def test_every_test_that_is_not_nightly_runs_in_exactly_one_phase(tmp_path: Path
         for number, case in enumerate(cases):
             file.writelines([*(f"@mark.{marker}\n" for marker in case), f"def test_{number}(): pass\n"])
     collect = [sys.executable, "-m", "pytest", "--collect-only", "-q", "--disable-plugin-autoload", "-m"]
-    phases = re.findall(r'pytest .* -m "(.+?)"', dry_run("test"))
+    phases = re.findall(r'pytest .* -m "(.+?)"', re.sub(r"\\\n\s*", "", dry_run("test")))
     listed = "".join(subprocess.check_output([*collect, phase], cwd=tmp_path, text=True) for phase in phases)
     selected = sorted(map(int, re.findall(r"::test_(\d+)", listed)))
     assert selected == [number for number, case in enumerate(cases) if "nightly" not in case]
