@@ -90,9 +90,9 @@ class Reporting:
         __tracebackhide__ = True
         yield
         problems = []
-        for record in self._records:
+        for record in [record for record in self._records if not record.run.interrupted]:
             problems.append(record.verify_recovery(self._faults))
-            if record.run.interrupted and problems[-1]:
+            if record.run.interrupted:
                 raise Interrupted(MESSAGE)
         if any(problems):
             pytest.fail("\n".join(filter(None, problems)), pytrace=False)

@@ -366,15 +366,15 @@ def compute_outage(
         failed=failed,
         windows=windows,
         holes=[hole for period in periods for hole in period.holes],
-        at_most=widest.at_most if interval else longest_silence(calls, since, until).length,
+        at_most=widest.at_most if interval else _longest_silence_s(calls, since, until),
         longest_hole=max(widest.holes, key=lambda hole: hole.length, default=None),
     )
 
 
-def longest_silence(calls: Iterable[Call], start: float, end: float) -> Interval:
+def _longest_silence_s(calls: Iterable[Call], start: float, end: float) -> float:
     """Return the longest time without a success, from `start` until `end` or the last success after it."""
     successes = sorted(call.end for call in calls if call.ok)
-    return Interval(*max(pairwise([start, *successes, end]), key=lambda pair: pair[1] - pair[0]))
+    return max(later - earlier for earlier, later in pairwise([start, *successes, end]))
 
 
 def longest_gap(interval: float) -> float:
