@@ -169,7 +169,7 @@ spec:
   type: NodePort
   selector: {app.kubernetes.io/name: kafka}
   ports:
-    - {name: clients, port: 9092, targetPort: clients, nodePort: 30121}  # a random one may be that of a broker
+    - {name: clients, port: 9092, targetPort: clients, nodePort: 30084}  # a random one may be that of a broker
     - {name: outside, port: 9094, targetPort: outside, nodePort: 30115}
 ---
 # One Service for each broker, for clients outside the cluster.

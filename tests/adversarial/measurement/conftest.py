@@ -94,3 +94,11 @@ def lenient_settings(settings: Settings, tmp_path: Path) -> Settings:
     policy = tmp_path / "patient.yaml"
     policy.write_text("extends: lab\nbudgets: {F-01: {'*': 20, app: 20, replacement-ready: 20}}\n")
     return msgspec.structs.replace(settings, policy=str(policy))
+
+
+@pytest.fixture
+def half_second_settings(settings: Settings, tmp_path: Path) -> Settings:
+    """Return settings with a limit of 0.5 s. With 0 s, one probe that is in flight at a signal would decide."""
+    policy = tmp_path / "half-second.yaml"
+    policy.write_text("extends: lab\nbudgets: {F-01: {app: 0.5}}\n")
+    return msgspec.structs.replace(settings, policy=str(policy))

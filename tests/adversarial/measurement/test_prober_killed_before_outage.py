@@ -16,11 +16,11 @@ pytestmark = pytest.mark.integration(waits=True)
 
 @pytest.mark.parametrize("signum", [signal.SIGKILL, signal.SIGTERM])
 def test_result_is_unknown_when_the_prober_is_killed_at_the_injection(
-    api: FakeApi, settings: Settings, on_injection: OnInjection, signum: signal.Signals
+    api: FakeApi, half_second_settings: Settings, on_injection: OnInjection, signum: signal.Signals
 ) -> None:
     api.app_outage_s = 1.0
     on_injection(lambda: signal_prober(signum))
-    result = runner.run("pod-kill", settings)
+    result = runner.run("pod-kill", half_second_settings)
     assert result.verdict == "unknown", result.reason
     assert signum.name in result.reason
     assert result.healed is not None
