@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
 from msgspec.structs import replace
 
 from evenkeel.audit.waivers import today
 from evenkeel.base import profile as profiles
-from evenkeel.base.profile import Profile, ProfileError
+from evenkeel.base.profile import Profile, ProfileError, tiers
 from evenkeel.base.result.loads import Load
 from evenkeel.base.result.model import Run
 from evenkeel.base.result.plan import Omission, PlanResult, Untested
@@ -28,12 +30,78 @@ from evenkeel.chaos.load.recording import LoadHistory
 from evenkeel.chaos.prove.fault_history import FaultHistory
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.result import PASS, UNKNOWN, Result
+from evenkeel.model.impact.outage_limit import ServiceNames
 
 AnyHistory = History | FaultHistory | Observation | LoadHistory
 
 
-def replay(run: Run, directory: Path, policy: Path | None = None) -> Run:
-    """Return the run in `directory` with new experiments, load tests and weaknesses, by `policy` or else by its own.
+class _Limits(dict[str, float]):
+    """A fault's entries in `budgets`, which remember those that a check has asked for."""
+
+    def __init__(self, limits: Mapping[str, float], asked: set[str]) -> None:
+        super().__init__(limits)
+        self._asked = asked
+
+    def get(self, target: str, default: Any = None) -> Any:
+        self._asked.add(target)
+        return super().get(target, default)
+
+
+class _NewPolicy:
+    """Another policy than that of the run. What it adds must apply to something, or a misspelled name would pass."""
+
+    def __init__(self, file: Path) -> None:
+        self._file = file
+        self._added_limits: set[tuple[str, str]] = set()
+        self._asked: defaultdict[str, set[str]] = defaultdict(set)
+        self._added_patterns: set[str] = set()
+        self._services: set[str] = set()
+
+    def for_history(self, history: AnyHistory) -> Profile:
+        """Return the policy over the built-in profile of the history. Raises `ProfileError`."""
+        old = history.policy
+        detected = old.extends if old.extends in profiles.built_in_names() else profiles.DEFAULT_PROFILE
+        new = profiles.load(policy=self._file, detected=detected)
+        self._added_limits |= _limit_keys(new) - _limit_keys(old) - _limit_keys(profiles.load(new.extends or ""))
+        self._added_patterns |= _tier_patterns(new) - _tier_patterns(old)
+        self._services |= {
+            name for names in _services(history) if names for name in (*names.services, *names.workloads)
+        }
+        return replace(new, budgets={fault: _Limits(own, self._asked[fault]) for fault, own in new.budgets.items()})
+
+    def doubts(self) -> list[Result]:
+        """Return an `unknown` result if an addition has applied to none of the histories."""
+        unused = [f"budgets.{fault}.{name}" for fault, name in self._added_limits if name not in self._asked[fault]]
+        unused += [
+            f"the tier of {pattern}"
+            for pattern in self._added_patterns
+            if not any(tiers.selects(pattern, name) for name in self._services)
+        ]
+        reason = f"the run measured nothing for {', '.join(sorted(unused))}; check the spelling, or run it again"
+        return [Result(name=self._file.name, fault="policy", verdict=UNKNOWN, reason=reason)] if unused else []
+
+
+def _limit_keys(policy: Profile) -> set[tuple[str, str]]:
+    return {(fault, name) for fault, limits in policy.budgets.items() for name in limits}
+
+
+def _tier_patterns(policy: Profile) -> set[str]:
+    return {pattern for name, tier in policy.tiers.items() if policy.tier(name).has_objective for pattern in tier.match}
+
+
+def _services(history: AnyHistory) -> Iterator[ServiceNames | None]:
+    match history:
+        case History():
+            yield from (names for services in history.limits.services.values() for names in services.values())
+            yield ServiceNames([], [f"{app.namespace}/{app.name}" for app in history.applications])
+        case FaultHistory():
+            yield from (service.names for service in history.application.services.values())
+        case Observation():
+            yield from (subject.names for subject in history.subjects)
+
+
+def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
+    """Return the run in `directory` with new experiments, load tests and weaknesses, by that policy or else its own.
 
     What the histories can't decide is `unknown`. The controls, the matrix and the summary are those that were saved.
 
@@ -41,6 +109,7 @@ def replay(run: Run, directory: Path, policy: Path | None = None) -> Run:
         HistoryError: A history is missing or damaged.
         ProfileError: The policy is invalid.
     """
+    policy = None if policy_file is None else _NewPolicy(policy_file)
     results: list[Result] = []
     findings, plan = Findings(), run.plan
     shared = {saved.history for saved in run.experiments if saved.name == REMAINDER}  # by an observation's results
@@ -60,22 +129,21 @@ def replay(run: Run, directory: Path, policy: Path | None = None) -> Run:
                     findings.suspect(step.application, step.late)
                     if plan is not None:
                         plan = replace(plan, services=_accepted(plan.services, history.policy, limits))
+    loads = [_judge_load(saved, directory, policy) for saved in run.loads]
     return replace(
         run,
-        experiments=[*findings.experiments, *results],
-        loads=[_judge_load(saved, directory, policy) for saved in run.loads],
+        experiments=[*findings.experiments, *results, *(policy.doubts() if policy else ())],
+        loads=loads,
         plan=None if plan is None else _plan_result(plan, findings),
     )
 
 
 @contextmanager
-def _opened(saved: Result | Load, directory: Path, policy: Path | None) -> Iterator[tuple[AnyHistory, Profile]]:
+def _opened(saved: Result | Load, directory: Path, policy: _NewPolicy | None) -> Iterator[tuple[AnyHistory, Profile]]:
     """Yield the history of a result, and the policy by which to judge it."""
     path = directory / Path(saved.history or "").name
     history: AnyHistory = history_file.load(path, AnyHistory)
     try:
-        built_in = history.policy.extends
-        detected = built_in if built_in in profiles.built_in_names() else profiles.DEFAULT_PROFILE
         if isinstance(history, Observation):
             is_own = history.clock.format_timestamp(history.period.start) == saved.started
         else:
@@ -83,7 +151,7 @@ def _opened(saved: Result | Load, directory: Path, policy: Path | None) -> Itera
             is_own = (type(own), own.name, own.started) == (type(saved), saved.name, saved.started)
         if not is_own:
             raise HistoryError(f"{path} is not the history of {saved.name} at {saved.started}; copy the run again")
-        yield history, history.policy if policy is None else profiles.load(policy=policy, detected=detected)
+        yield history, history.policy if policy is None else policy.for_history(history)
     except ProfileError:
         raise
     except (LookupError, ArithmeticError, ValueError, OSError) as error:  # only its types were validated
@@ -99,7 +167,7 @@ def _judge_block(saved: Result, history: History, policy: Profile) -> Result:
     return replace(result, services=_accepted(result.services, history.policy, policy)) if saved.test else result
 
 
-def _judge_load(saved: Load, directory: Path, policy: Path | None) -> Load:
+def _judge_load(saved: Load, directory: Path, policy: _NewPolicy | None) -> Load:
     if not saved.history:
         return Load(name=saved.name, controls=saved.controls, verdict=UNKNOWN, reason=_no_history(saved))
     with _opened(saved, directory, policy) as (history, limits):

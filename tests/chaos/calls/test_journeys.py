@@ -154,6 +154,13 @@ def test_checks_that_hold_do_not_vouch_for_one_without_an_answer(never: threadin
     assert settle([lambda: False, refused], timeout_s=10, patience_s=0) == (2, 1, "")
 
 
+def test_a_settlement_does_not_quote_what_a_check_has_received() -> None:
+    def reset() -> None:
+        raise ConnectionResetError("half of a body")
+
+    assert settle([reset], timeout_s=10, patience_s=0).problem.endswith("(ConnectionResetError)")
+
+
 def test_a_backlog_that_drains_is_no_loss_but_the_wait_is_bounded() -> None:
     def backlog(jobs: int) -> list[Callable[[], object]]:
         now = time.monotonic()

@@ -129,6 +129,21 @@ def test_another_policy_decides_only_what_was_recorded(
     assert judge(pod_kill.parent, policy) == (code, [verdict])
 
 
+@pytest.mark.parametrize(
+    ("policy", "name", "misspelled"),
+    [
+        ("budgets: {F-01: {api-read: 9}}", "api-read", "api-raed"),
+        ("budgets: {F-01: {api-read: 9}}", "F-01", "F-1"),
+        ("tiers: {gold: {match: [reference/web], max_outage: 7s}}", "web", "wbe"),
+    ],
+)
+def test_a_new_limit_that_applies_to_nothing_does_not_pass(
+    pod_kill: Path, policy: str, name: str, misspelled: str
+) -> None:
+    assert judge(pod_kill.parent, policy) == (0, [PASS])
+    assert judge(pod_kill.parent, policy.replace(name, misspelled)) == (5, [PASS, UNKNOWN])
+
+
 def test_a_new_tier_applies_to_the_recorded_requests(directory: Path, tmp_path: Path) -> None:
     (policy := tmp_path / "policy.yaml").write_text("tiers: {gold: {match: [reference/web], max_outage: 7s}}")
     for result in replay(runs.read_run(directory / runs.RUN_FILE), directory, policy).experiments:

@@ -10,7 +10,7 @@ from contextlib import closing
 from typing import NamedTuple
 
 from evenkeel.base.timing.waiting import map_in_threads
-from evenkeel.chaos.clients.functions.caller import Caller, describe, is_unfinished
+from evenkeel.chaos.clients.functions.caller import Caller, is_unfinished
 
 Check = Callable[[], object]
 
@@ -59,7 +59,10 @@ def settle(checks: Sequence[Check], timeout_s: float, patience_s: float) -> Sett
 
 
 def _evaluate(check: Check, timeout_s: float, deadline: float) -> bool | str:
-    """Return whether a check holds, or else why it gave no answer. That is empty if it was not called."""
+    """Return whether a check holds, or else why it gave no answer. That is empty if it was not called.
+
+    The reason is saved in a history, so it omits an error's message, which may quote a response.
+    """
     now = time.monotonic()
     if now >= deadline:
         return ""
@@ -68,15 +71,15 @@ def _evaluate(check: Check, timeout_s: float, deadline: float) -> bool | str:
         if not attempt.ends_by(min(now + timeout_s, deadline)):
             return "no response in time"
     if attempt.error is not None:
-        return describe(attempt.error) if _is_unreachable(attempt.error) else False
+        return type(attempt.error).__name__ if _is_unreachable(attempt.error) else False
     if is_unfinished(attempt.value):  # it is true, although nothing was checked
         return f"it returns a {type(attempt.value).__name__}, which has no outcome yet"
     if attempt.value is None and getattr(check, "__name__", "") == "<lambda>":  # as `lambda: cache.get(key)` does
         return "a lambda returns None, which may mean that something is missing; let it return True or False"
     try:
         return attempt.value is None or (not attempt.returned_failure() and bool(attempt.value))
-    except Exception as error:  # an array has no truth value
-        return describe(error)
+    except Exception:  # an array has no truth value
+        return f"it returns a {type(attempt.value).__name__}, which is neither true nor false"
 
 
 def _is_unreachable(error: BaseException | None) -> bool:
