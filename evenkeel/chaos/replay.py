@@ -6,6 +6,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from math import inf
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +16,7 @@ from evenkeel.audit.waivers import today
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile, ProfileError, tiers
 from evenkeel.base.result.loads import Load
+from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import Run
 from evenkeel.base.result.plan import Omission, PlanResult, Untested
 from evenkeel.base.result.services import ServiceResult
@@ -25,6 +27,7 @@ from evenkeel.chaos.experiment.conclusion import disruptions, history_file
 from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation
 from evenkeel.chaos.experiment.conclusion.history_file import HistoryError
 from evenkeel.chaos.faults.catalogue import all_faults
+from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.load import judge as load_judge
 from evenkeel.chaos.load.recording import LoadHistory
 from evenkeel.chaos.prove.fault_history import FaultHistory
@@ -48,13 +51,14 @@ class _Limits(dict[str, float]):
 
 
 class _NewPolicy:
-    """Another policy than that of the run. What it adds must apply to something, or a misspelled name would pass."""
+    """Another policy than that of the run. Its new and lower limits must apply to something, or they are not met."""
 
     def __init__(self, file: Path) -> None:
         self._file = file
         self._added_limits: set[tuple[str, str]] = set()
         self._asked: defaultdict[str, set[str]] = defaultdict(set)
         self._added_patterns: set[str] = set()
+        self._has_lower_default = False
         self._services: set[str] = set()
 
     def for_history(self, history: AnyHistory) -> Profile:
@@ -62,10 +66,11 @@ class _NewPolicy:
         old = history.policy
         detected = old.extends if old.extends in profiles.built_in_names() else profiles.DEFAULT_PROFILE
         new = profiles.load(policy=self._file, detected=detected)
-        self._added_limits |= _limit_keys(new) - _limit_keys(old) - _limit_keys(profiles.load(new.extends or ""))
-        self._added_patterns |= _tier_patterns(new) - _tier_patterns(old)
+        self._added_limits |= _stricter_limits(new, old) & _stricter_limits(new, profiles.load(new.extends or ""))
+        self._added_patterns |= _changed_patterns(new, old)
+        self._has_lower_default |= new.recovery_budget_s < old.recovery_budget_s
         self._services |= {
-            name for names in _services(history) if names for name in (*names.services, *names.workloads)
+            name for names in _limited_services(history) if names for name in (*names.services, *names.workloads)
         }
         return replace(new, budgets={fault: _Limits(own, self._asked[fault]) for fault, own in new.budgets.items()})
 
@@ -77,24 +82,31 @@ class _NewPolicy:
             for pattern in self._added_patterns
             if not any(tiers.selects(pattern, name) for name in self._services)
         ]
-        reason = f"the run measured nothing for {', '.join(sorted(unused))}; check the spelling, or run it again"
+        if self._has_lower_default and not self._services:
+            unused.append("recovery_budget_s")
+        reason = (
+            f"nothing in the run is limited by {', '.join(sorted(unused))}. Check the names; "
+            "limits apply neither to faults on dependencies nor to a test's own clients"
+        )
         return [Result(name=self._file.name, fault="policy", verdict=UNKNOWN, reason=reason)] if unused else []
 
 
-def _limit_keys(policy: Profile) -> set[tuple[str, str]]:
-    return {(fault, name) for fault, limits in policy.budgets.items() for name in limits}
+def _stricter_limits(new: Profile, old: Profile) -> set[tuple[str, str]]:
+    entries = ((fault, name, limit) for fault, limits in new.budgets.items() for name, limit in limits.items())
+    return {(fault, name) for fault, name, limit in entries if limit < old.budgets.get(fault, {}).get(name, inf)}
 
 
-def _tier_patterns(policy: Profile) -> set[str]:
-    return {pattern for name, tier in policy.tiers.items() if policy.tier(name).has_objective for pattern in tier.match}
+def _changed_patterns(new: Profile, old: Profile) -> set[str]:
+    changed = (tier for name, tier in new.tiers.items() if tier != old.tiers.get(name) and new.tier(name).has_objective)
+    return {pattern for tier in changed for pattern in tier.match}
 
 
-def _services(history: AnyHistory) -> Iterator[ServiceNames | None]:
+def _limited_services(history: AnyHistory) -> Iterator[ServiceNames | None]:
     match history:
-        case History():
+        case History() if history.probes.since < NEVER:
             yield from (names for services in history.limits.services.values() for names in services.values())
             yield ServiceNames([], [f"{app.namespace}/{app.name}" for app in history.applications])
-        case FaultHistory():
+        case FaultHistory() if isinstance(history.fault.kind, Scenario):
             yield from (service.names for service in history.application.services.values())
         case Observation():
             yield from (subject.names for subject in history.subjects)

@@ -18,6 +18,7 @@ from evenkeel.cli.chaos_text import verdict_text
 from evenkeel.cli.output import exit_on_error, print_result, print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import exit_status
 from evenkeel.report import runs, services, weaknesses
+from evenkeel.report.terminal.measurements import describe_prometheus
 from evenkeel.report.wording import printable
 
 
@@ -30,16 +31,21 @@ def execute(location: Path | None, policy: Path | None, *, json: bool) -> int:
     found = weaknesses.of_run(run)
     lines = [*map(verdict_text, _results(run)), *(f"Weakness: {weaknesses.with_evidence(w)}" for w in found.to_fix)]
     lines += [f"Not tested: {line}" for line in found.untested]
+    lines += filter(None, [describe_prometheus(run.experiments)])
     print_result(_results(run), wrap_to_terminal(printable("\n".join(lines)) or "The run has no faults."), json=json)
     outcomes = [_exit_status(run)]
     if failed := [control.id for control in saved.controls if control.verdict is Verdict.FAIL]:
         code = verdict.EXIT_FAILED if policy is None else verdict.EXIT_NOTHING_EVALUATED
-        outcomes.append((code, f"{join_truncated(failed)} failed in the run, and controls are not judged again"))
+        outcomes.append(
+            (code, f"{join_truncated(failed)} failed in the run, and controls and tests are not judged again")
+        )
     elif (live := saved.summary.exit_code) and live != _exit_status(saved)[0]:
         outcomes.append((live, "the run had that code for a reason other than its faults; see its report"))
     code = verdict.worst_exit_code(code for code, _ in outcomes)
     if reasons := "; ".join(reason for own, reason in outcomes if own and reason):
         print_stderr(wrap_to_terminal(printable(f"Exit code {code}: {reasons}.")))
+    elif not code and saved.summary.exit_code:
+        print_stderr(f"The run itself had exit code {saved.summary.exit_code}.")
     return code
 
 

@@ -153,6 +153,9 @@ def _run_headline(run: Run) -> str:
     if has_failed:
         noun = wording.experiment_noun(run)
         failed = wording.counts({"control": run.summary.controls.fail, noun: run.summary.experiments.fail})
+        targets = (target for fault in run.experiments for target in fault.targets)
+        if any(target.service and target.verdict is Verdict.FAIL for target in targets):  # in no cell's scenario
+            return f"A service was down for longer than allowed: {failed} failed."
         return f"{text} But {failed} failed."
     return f"{text} But not all input could be read." if run.problems else text
 

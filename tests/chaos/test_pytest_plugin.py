@@ -383,3 +383,4 @@ def test_it(chaos):
     run(tests, f"{ALLOW} --run-dir=out")
     saved = gzip.decompress(Path("out", experiments()[0]["history"]).read_bytes())
     assert (b"AssertionError" in saved, b"private" in saved) == (True, False)
+    assert "private" not in str(experiments()[0]["targets"])  # the report of a passing test has these too

@@ -187,6 +187,13 @@ def test_reassuring_headline_says_that_the_run_failed(run: Run) -> None:
     assert matrix.run_headline(run) == "No single failure takes a service down. But 4 controls and 1 fault failed."
 
 
+def test_headline_does_not_reassure_after_an_outage_that_fills_no_cell(run: Run) -> None:
+    run.matrix = Matrix(rows=EXAMPLE.rows[:1])
+    fault = next(fault for fault in run.experiments if fault.verdict is Verdict.FAIL)
+    fault.targets = [replace(fault.targets[0], service="shop/web", verdict=Verdict.FAIL)]
+    assert matrix.run_headline(run).startswith("A service was down")
+
+
 @pytest.mark.parametrize(
     "report", [lambda run: short_text.render([run], brief=True), markdown.render], ids=["text", "markdown"]
 )

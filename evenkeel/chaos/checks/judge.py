@@ -31,7 +31,7 @@ from evenkeel.chaos.faults.catalogue import all_faults
 from evenkeel.chaos.faults.fault_checks import Eventually, FaultCheck, OfProbes, SingleLeader, by_type
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observation import Step
-from evenkeel.chaos.history.calls import by_name
+from evenkeel.chaos.history.calls import by_name, without_message
 from evenkeel.chaos.history.metrics import Metrics
 from evenkeel.chaos.history.observer import LEASES
 from evenkeel.chaos.history.poll_history import NEVER
@@ -93,7 +93,8 @@ def _calls_of_test(history: History) -> Iterator[Target]:
     injected, timestamp = history.times.injected, history.clock.format_timestamp
     for client in (saved.history for saved in history.clients):
         period = outages.Period(start=client.start, end=client.end, injected=injected, format_timestamp=timestamp)
-        for name, calls in by_name(client.calls).items():
+        public = (replace(call, error=without_message(call.error)) for call in client.calls)
+        for name, calls in by_name(public).items():
             yield outages.measure(name, calls, period, client.end, limit_s=None, timeout_s=NEVER)
 
 

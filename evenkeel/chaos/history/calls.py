@@ -61,6 +61,11 @@ class CallHistory(Struct, frozen=True):
         return self.end >= until and all(start >= until for start in self.in_flight)
 
 
+def without_message(error: str) -> str:
+    """Return the type of an error. Its message may quote a header or a body."""
+    return error.partition(": ")[0]
+
+
 def by_name(calls: Iterable[Call]) -> dict[str, list[Call]]:
     """Group calls by their name, keeping their order."""
     groups = defaultdict(list)

@@ -16,7 +16,6 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.kube.prometheus.series import Series
 
@@ -177,13 +176,15 @@ class Prometheus:
 
     def _reject_partial(self, response: Response, **_: Any) -> None:
         """Raise for a partial response. A server that can't reach some of its storage still responds with 200."""
+        from evenkeel.kube.prometheus import transport
+
         envelope = msgspec.json.decode(response.content, type=_Envelope)
         # Some versions list hints about a query's style as warnings. Those results are complete.
         warnings = [warning for warning in envelope.warnings or () if not warning.startswith("PromQL info:")]
         if "/api/v1/label/" in response.url:  # remote read never lists label values, even when it works
             warnings = [warning for warning in warnings if warning != "not implemented"]
         if warnings or envelope.is_partial or envelope.status != "success":
-            reason = redact.message("; ".join(warnings))[:200] or "no reason given"
+            reason = transport.quote(response, "; ".join(warnings)) or "no reason given"
             raise PrometheusError(f"Prometheus at {self.address} returned a partial response: {reason}")
 
     @contextmanager

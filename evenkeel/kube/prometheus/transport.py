@@ -21,7 +21,7 @@ from urllib.parse import unquote_to_bytes, urlsplit
 
 import requests
 from requests.adapters import BaseAdapter, HTTPAdapter
-from requests.utils import DEFAULT_CA_BUNDLE_PATH, get_environ_proxies
+from requests.utils import DEFAULT_CA_BUNDLE_PATH, default_headers, get_environ_proxies
 from urllib3.exceptions import HTTPError, InsecureRequestWarning
 from urllib3.util import Retry, parse_url
 
@@ -33,6 +33,7 @@ from evenkeel.kube.client import Client
 
 TENANT_HEADER = "X-Scope-OrgID"  # Mimir and Cortex
 DEFAULT_PORTS = {"http": 80, "https": 443}
+_PUBLIC_HEADERS = (*default_headers(), "Content-Length", "Content-Type", TENANT_HEADER)
 _PRINTABLE = re.compile(r"[!-~][ -~]*")
 
 
@@ -91,6 +92,15 @@ def describe(error: Exception, section: str) -> str:
     if isinstance(cause, ssl.SSLCertVerificationError):
         return f"its certificate is not trusted ({cause.verify_message}); set {section}.ca_file or $SSL_CERT_FILE"
     return redact.message(" ".join(str(cause if isinstance(cause, OSError) else error).split()))[:200]
+
+
+def quote(response: requests.Response, message: str) -> str:
+    """Return the start of a server's message, without credentials and the values of the headers that it was sent."""
+    for name, value in response.request.headers.items():
+        if name not in _PUBLIC_HEADERS and isinstance(value, str):
+            secret = value.rpartition(" ")[2] if name == "Authorization" else value
+            message = message.replace(secret, redact.HIDDEN)
+    return redact.message(message)[:200]
 
 
 def _base_url(url: str, cluster: Client | None) -> str:
@@ -227,7 +237,7 @@ def _error_text(response: requests.Response) -> str:
     """Return the message of a JSON error. Other bodies are left out: an error page may echo the request's headers."""
     try:
         body = response.json()
-        return redact.message(str(body.get("error") or body.get("message") or ""))[:200]
+        return quote(response, str(body.get("error") or body.get("message") or ""))
     except (ValueError, AttributeError, RecursionError):
         return ""
 

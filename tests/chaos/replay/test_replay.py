@@ -144,6 +144,20 @@ def test_a_new_limit_that_applies_to_nothing_does_not_pass(
     assert judge(pod_kill.parent, policy.replace(name, misspelled)) == (5, [PASS, UNKNOWN])
 
 
+@pytest.mark.parametrize(
+    ("name", "policy"),
+    [
+        ("autoscaling", "budgets: {F-01: {replacement-ready: 0.01}}"),
+        ("dependency-fixed", "tiers: {critical: {match: ['*/*']}}"),
+        ("dependency-fixed", "recovery_budget_s: 0.001"),
+    ],
+)
+def test_a_lower_limit_is_not_met_by_a_run_that_it_does_not_limit(name: str, policy: str, tmp_path: Path) -> None:
+    unpack(name, tmp_path / "run")
+    assert judge(tmp_path / "run", "extends: lab")[0] == 0
+    assert judge(tmp_path / "run", policy)[0] == 5
+
+
 def test_a_new_tier_applies_to_the_recorded_requests(directory: Path, tmp_path: Path) -> None:
     (policy := tmp_path / "policy.yaml").write_text("tiers: {gold: {match: [reference/web], max_outage: 7s}}")
     for result in replay(runs.read_run(directory / runs.RUN_FILE), directory, policy).experiments:

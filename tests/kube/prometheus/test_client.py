@@ -36,6 +36,13 @@ def test_the_clock_offset_of_the_server_is_measured(fake: FakePrometheus) -> Non
     assert 0 <= clock.error_s < 1
 
 
+@pytest.mark.parametrize("status", [200, 500], ids=["warning", "error"])
+def test_a_header_that_the_server_echoes_is_in_no_error(fake: FakePrometheus, status: int) -> None:
+    fake.status, fake.body = status, b'{"error": "who is sesame?", "warnings": ["who is sesame?"]}'
+    with pytest.raises(PrometheusError, match=r"who is (?!sesame)"):
+        Prometheus(MonitoringServer(url=fake.url, headers={"X-Key": "sesame"})).value("up", at=1.0)
+
+
 def test_an_expression_without_a_value_is_none_and_not_zero(fake: FakePrometheus) -> None:
     assert Prometheus(MonitoringServer(url=fake.url)).value("sum(nothing)", at=1.0) is None
 

@@ -16,6 +16,7 @@ from evenkeel.base.inputs import bounded_file
 from evenkeel.base.inputs.limits import MIB
 from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.history.calls import without_message
 from evenkeel.chaos.result import UNKNOWN, Check
 from evenkeel.report.runs import write_atomically
 
@@ -40,16 +41,16 @@ def save(history: msgspec.Struct, path: Path) -> None:
 
 
 def _without_messages(value: Any) -> Any:
-    """Keep only the type of each call's error and of a test's failure. Their messages may quote a header or a body."""
+    """Keep only the type of each call's error and of a test's failure."""
     if isinstance(value, list | tuple):
         return list(map(_without_messages, value)) if value and isinstance(value[0], dict | list | tuple) else value
     if not isinstance(value, dict):
         return value
     match value:
         case {"duration_s": _, "error": str(error)}:
-            return value | {"error": error.partition(": ")[0]}
+            return value | {"error": without_message(error)}
         case {"format": _, "test": [verdict, str(reason)]}:
-            value = value | {"test": [verdict, reason.partition(": ")[0]]}
+            value = value | {"test": [verdict, without_message(reason)]}
     return {key: _without_messages(item) for key, item in value.items()}
 
 
