@@ -26,7 +26,7 @@ def describe_probes(*experiments: Experiment) -> str:
 def with_probes(reason: str, experiment: Experiment) -> str:
     """Return the reason for a verdict, followed by what was probed."""
     sentences = describe_probes(experiment)
-    return f"{reason.removesuffix('.')}. {sentences}" if sentences else reason
+    return f"{reason}. {sentences}" if sentences else reason
 
 
 def bare_reason(experiment: Experiment) -> str:
