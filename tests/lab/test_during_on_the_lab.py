@@ -15,6 +15,7 @@ import yaml
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Basis, Effect, Scenario
 from evenkeel.chaos.clients.probes.client import RUN_ID_LABEL
+from evenkeel.chaos.history import follower
 from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.lab.lab import Lab
 from tests import programs
@@ -45,6 +46,18 @@ def drain_variables(lab: Lab, app: DeployedApp, directory: Path) -> dict[str, st
         "NAMESPACE": app.app.partition("/")[0],
         "HOSTS": str(directory / "hosts"),
     }
+
+
+def restart_api_servers(lab: Lab) -> None:
+    """They hang first, because a restart alone can be so quick that an observer which polls sees no gap."""
+    nodes = [node.name for node in lab.nodes() if node.role == "control-plane"]
+    try:
+        for node in nodes:
+            assert lab.kill(node, "kube-apiserver", "STOP")
+        time.sleep(follower.POLL_S + follower.SLOW_LIST_S)
+    finally:
+        for node in nodes:
+            lab.kill(node, "kube-apiserver")
 
 
 def with_probe_pods(directory: Path) -> list[str]:
@@ -147,9 +160,7 @@ def test_an_observer_sees_a_rollout_after_a_new_token_and_an_api_restart_and_ctr
                 assert process.stderr.readline().startswith("Observing")
                 log_in("second")
                 kubectl(lab, f"-n {namespace} delete serviceaccount first")
-                for node in lab.nodes():
-                    if node.role == "control-plane":
-                        assert lab.kill(node.name, "kube-apiserver")
+                restart_api_servers(lab)
                 wait("the API is back", lambda: kubectl(lab, "get --raw /readyz", check=False) == "ok", 120)
                 kubectl(lab, f"-n {namespace} rollout restart deployment/web")
                 kubectl(lab, f"-n {namespace} rollout status deployment/web --timeout=180s")
