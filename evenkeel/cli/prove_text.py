@@ -40,6 +40,7 @@ CAVEATS = {
     Caveat.OTHER_PORTS: "Not every port got a request: {}. Add one with `port` under `probes` in the policy.",
     Caveat.PROBE_NOT_AWAITED: "A silence ended before a liveness or readiness probe could have failed: {}.",
     Caveat.SHARED_PORT: "External addresses with one port may be one host, so they were disturbed together: {}.",
+    Caveat.RELAY_INTERRUPTED: "The relay was interrupted, so for some seconds only probes measured: {}.",
     Caveat.NO_CRASH: "Killed pods got SIGTERM. To test a crash, use --fault container-kill.",
 }
 NOTE_WIDTH = 145  # two lines

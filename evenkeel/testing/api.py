@@ -18,6 +18,7 @@ from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.pytest_options import is_set, usable_flag
 from evenkeel.base.result.model import Experiment, Verdict
 from evenkeel.chaos.checks import evaluation
+from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.functions import journeys
 from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.read_back import ReadBack
@@ -35,7 +36,9 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
+from evenkeel.chaos.safety.preflight import RefusedError
 from evenkeel.cli.chaos_text import result_text
+from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.kubeconfig import contexts
 from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
@@ -93,6 +96,42 @@ class Chaos:
     def context(self) -> str:
         """The cluster's context. Always pass it with `kubeconfig`, whose current context may be another."""
         return self._settings.context or contexts(self.kubeconfig)[0]
+
+    def url(self, service: str, *, scheme: str = "http") -> str:
+        """Return the `address` of a Service as a URL, such as "http://127.0.0.1:40123"."""
+        __tracebackhide__ = True
+        host, port = self.address(service)
+        return f"{scheme}://{host}:{port}"
+
+    def address(self, service: str) -> tuple[str, int]:
+        """Return a host and a port on this machine that lead to a Service, for any protocol over TCP.
+
+        A relay pod opens each connection to the Service, as a caller in the cluster does, so the address outlasts the
+        Service's pods. It stays the same until pytest ends. If the relay is slow or interrupted while a client calls,
+        that client's figures are not measured. The test fails if there is no such Service, or if no relay starts.
+
+        Args:
+            service: The Service, as [NAMESPACE/]NAME. If it has several ports, add ":" and a port's name or number.
+        """
+        __tracebackhide__ = True
+        with self._connecting():
+            return relay.connect(self._settings.open_cluster(), self._qualified(service))
+
+    def _connect_policy(self) -> None:
+        """Make the addresses work that the policy asks for."""
+        __tracebackhide__ = True
+        if self._settings.load_profile().addressed_services:
+            with self._connecting():
+                relay.connect_policy(self._settings)
+
+    @contextmanager
+    def _connecting(self) -> Iterator[None]:
+        self._before_fault()
+        try:
+            preparation.require_permission(self._settings)
+            yield
+        except (ClusterError, RefusedError) as error:
+            raise pytest.fail.Exception(f"address: {error}", pytrace=False) from None
 
     def fault(
         self,
@@ -251,10 +290,12 @@ class Chaos:
         """
         __tracebackhide__ = True
         self._before_fault()
-        qualified = (
-            service if "/" in service else f"{aiming.namespace(self._settings, None, self._run_names_app())}/{service}"
-        )
-        return self._client(ProbeClient(self._settings, qualified, request))
+        return self._client(ProbeClient(self._settings, self._qualified(service), request))
+
+    def _qualified(self, service: str) -> str:
+        if "/" in service:
+            return service
+        return f"{aiming.namespace(self._settings, None, self._run_names_app())}/{service}"
 
     def client(
         self, call: Callable[[], object], *, rate: float = 10, timeout_s: float = 5, name: str | None = None
@@ -363,6 +404,7 @@ class Chaos:
         )
         traffic = locustfiles.configured(settings, settings.load_profile())
         assert traffic is not None
+        self._connect_policy()
         return self._client(LocustClient(traffic, locustfiles.default_host(settings)))
 
     def query(self, promql: str) -> list[InstantSample]:

@@ -19,6 +19,7 @@ from evenkeel.base.profile.fields import Traffic
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients import figures
+from evenkeel.chaos.clients.addresses.process import measured
 from evenkeel.chaos.clients.figures import NotMeasuredError, Span
 from evenkeel.chaos.clients.functions import journeys, read_back
 from evenkeel.chaos.clients.functions.caller import name_of
@@ -28,6 +29,7 @@ from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.clients.traffic.user_traffic import MAX_SAMPLE_WAIT_S, UserTraffic
 from evenkeel.chaos.experiment.block import runs_in_effect
+from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import Call, CallHistory, by_name
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
@@ -195,6 +197,8 @@ class Client(Figures, ABC):
                 raise NotMeasuredError("it makes no more calls; ask within its block")
             if (outcome := figures.succeeding(self._recorded(), asked)) is not None:
                 return outcome
+        if periods := self._recorded().unmeasured_between(asked, NEVER):
+            raise NotMeasuredError(path_gaps.describe(periods))
         raise NotMeasuredError(
             f"fewer than {SUCCESS_THRESHOLD} calls ended in {timeout_s:g} s; make more calls a second"
         )
@@ -250,17 +254,18 @@ class FunctionClient(Client):
                 return calls[0].start
             if successes := [call for call in calls if not call.error]:
                 return calls[0].start if disturbed else math.nextafter(successes[0].end, NEVER)
-            if calls and history.is_complete(deadline):
+            if (calls or history.unmeasured) and history.is_complete(deadline):
                 break
             time.sleep(POLL_S)
+        reason = history.problem or outages.describe_failures(history.calls) or path_gaps.describe(history.unmeasured)
         pytest.fail(
-            f"client {self.name} does not work: {history.problem or outages.describe_failures(history.calls)}\n"
+            f"client {self.name} does not work: {reason}\n"
             "It must succeed once before its block begins. It runs outside the test's thread and event loop, "
             "so let it open any connection that is bound to those."
         )
 
     def _recorded(self) -> CallHistory:
-        return self._schedule.history(self._started)
+        return measured(self._schedule.history(self._started))
 
     def _finish(self) -> CallHistory:
         self._schedule.finish()
@@ -296,7 +301,8 @@ class Writes(FunctionClient):
     def _anomalies(self, kind: str, span: Span) -> list[int]:
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
-        writes = span.history.between(-NEVER, span.end) if self._fault else span.history.calls
+        # An acknowledgement counts however slow its path was, and a write's number is its place among all calls.
+        writes = self._schedule.history(self._started).between(-NEVER, span.end if self._fault else NEVER)
         found = read_back.check(writes, self._first, self._read_back, self._schedule.timeout_s)
         if not found[kind] and len(found[LOST]) == sum(not write.error for write in writes):
             raise NotMeasuredError("read_back returns none of the writes; it must return all of them each time")

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Generator, Iterator
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 import pytest
 
 from evenkeel.audit import pytest_options
-from evenkeel.testing import marker
+from evenkeel.testing import early_addresses, marker
 from evenkeel.testing.running_test import ITEM_KEY, RunningTest
 
 if TYPE_CHECKING:
@@ -33,7 +34,10 @@ def chaos(pytestconfig: pytest.Config) -> Iterator[Chaos]:
         settings = cluster_setup.connect(pytestconfig)
     except pytest.UsageError as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
-    yield chaos_of(pytestconfig, settings)
+    provided = chaos_of(pytestconfig, settings)
+    with suppress(pytest.fail.Exception):  # a fixture may be about to create the Services; each test tries again
+        _connect_addresses(pytestconfig)
+    yield provided
     runner.clean_up(settings)
 
 
@@ -51,6 +55,12 @@ def chaos_of(config: pytest.Config, settings: Settings) -> Chaos:
         config.stash[_CHAOS_KEY] = Chaos(settings, RunningTest(config), before_fault)
         config.pluginmanager.register(Reporting(config.stash[_CHAOS_KEY], config))
     return config.stash[_CHAOS_KEY]
+
+
+def _connect_addresses(config: pytest.Config) -> None:
+    __tracebackhide__ = True
+    if config.stash.get(early_addresses.EXPORTED_KEY, False) and _CHAOS_KEY in config.stash:
+        config.stash[_CHAOS_KEY]._connect_policy()
 
 
 def _how_to_permit(config: pytest.Config) -> str:
@@ -72,8 +82,15 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     pytest_options.add_options(parser)
 
 
+def pytest_load_initial_conftests(early_config: pytest.Config, args: list[str]) -> None:
+    """Set the policy's `addresses`. If a conftest.py loads this plugin, `evenkeel.plugin` has done that."""
+    early_addresses.export_for_arguments(early_config, args)
+
+
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the marker."""
+    """Register the marker, and set the policy's `addresses` if no plugin was loaded early enough for that."""
+    if config.getoption("evenkeel_allow_disruption") and early_addresses.EXPORTED_KEY not in config.stash:
+        early_addresses.export(config, config.getoption("evenkeel_policy"))
     config.addinivalue_line("markers", marker.HELP)
 
 
@@ -134,8 +151,18 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
     return (yield)
 
 
+def _may_use_addresses(item: pytest.Item) -> bool:
+    return item.config.stash.get(early_addresses.EXPORTED_KEY, False) and not item.get_closest_marker("control")
+
+
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Check a test's `under_fault`, and request `chaos` for it. pytest's own hook, which sets fixtures up, is next."""
+    """Request `chaos` for a test that needs it without naming it. pytest's own hook sets the fixtures up next."""
+    if _may_use_addresses(item) and isinstance(item, pytest.Function):
+        from evenkeel.testing import cluster_setup
+
+        # The other fixtures may need the addresses from their set-up to their teardown.
+        others = item.fixturenames
+        item.fixturenames = [*others, "chaos"] if cluster_setup.awaits_fixture(item.config) else ["chaos", *others]
     if not marker.marks_of(item):
         return
     if item.config.getoption("evenkeel_allow_disruption"):
@@ -149,6 +176,8 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
     """Run a test under the faults of its markers."""
     __tracebackhide__ = True
+    if _may_use_addresses(item):
+        _connect_addresses(item.config)
     if not (item.config.getoption("evenkeel_allow_disruption") and (marks := marker.marks_of(item))):
         return (yield)
     from evenkeel.testing import under_fault

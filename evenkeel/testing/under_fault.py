@@ -12,11 +12,13 @@ from typing import NoReturn
 
 import pytest
 
+from evenkeel.chaos.clients.addresses.process import measured
 from evenkeel.chaos.clients.figures import STEADY_S
 from evenkeel.chaos.clients.functions.caller import describe
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.testing.api import Chaos
@@ -71,7 +73,7 @@ class _Runs(Client):
         return time.monotonic()
 
     def _recorded(self) -> CallHistory:
-        return CallHistory(tuple(self.calls), self._started, time.monotonic())
+        return measured(CallHistory(tuple(self.calls), self._started, time.monotonic()))
 
     def _finish(self) -> CallHistory:
         return self._recorded()
@@ -94,8 +96,11 @@ def run(name: str, test: Callable[[], None], mark: Mark, chaos: Chaos) -> None:
                 _run_throughout(fault, runs, mark.max_outage_s)
         except pytest.fail.Exception as error:
             problems = [str(error), *getattr(error, "__notes__", ())]
-        if problems or compute_outage(runs.calls).proven_s > mark.max_outage_s:
+        history = runs._recorded()
+        if problems or compute_outage(history.calls).proven_s > mark.max_outage_s:
             _fail(runs, mark, problems)
+        if history.unmeasured:
+            pytest.fail(f"not measured under {mark.name}: {path_gaps.describe(history.unmeasured)}; repeat the test")
 
 
 def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None:

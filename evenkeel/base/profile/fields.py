@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import stock
+from evenkeel.base.profile.addresses import SERVICE, TEMPLATE, services_in
 from evenkeel.base.profile.behavior import Behavior
 from evenkeel.base.profile.environments import DeclaredEnvironment
 from evenkeel.base.profile.node_pools import NodePool
@@ -105,7 +106,9 @@ class Traffic(Section, frozen=True):
     locustfile: str = ""
     """Its path, relative to the policy."""
     host: str = ""
-    """The default is the `host` of each user class, or else that of `--app-url`."""
+    """The default is the address of `service`, the `host` of each user class, or else that of `--app-url`."""
+    service: Annotated[str, Meta(pattern=f"^({SERVICE})?$")] = ""
+    """The Service that gets the requests, as NAMESPACE/NAME[:PORT]. On kind, the locustfile runs only with this."""
     users: Annotated[int, Meta(ge=1, le=MAX_LOCUST_USERS)] = 20
     spawn_rate: PositiveFloat = 10
     """The users that start each second."""
@@ -565,6 +568,9 @@ class Profile(Section, frozen=True):
     scope: Scope = Scope()
     disruption: Disruption = Disruption()
     stop: Stop = Stop()
+    addresses: Mapping[Annotated[str, Meta(pattern=r"^\w+$")], Annotated[str, Meta(pattern=TEMPLATE)]] = {}
+    """Environment variables for your journeys, locustfile and tests. `shop/web` becomes the URL of that Service. Within
+    a text, `{shop/db:5432}` becomes its host and port, and `{shop/db.host}` and `{shop/db.port}` one of them."""
     traffic: Traffic = Traffic()
     journeys: tuple[str, ...] = ()
     """Python functions or pytest tests that are called throughout a fault, as PATH::NAME with PATH relative to the
@@ -589,6 +595,12 @@ class Profile(Section, frozen=True):
     grafana: MonitoringServer = MonitoringServer()
     corroboration: Corroboration = Corroboration()
     source: Source = Source()
+
+    @property
+    def addressed_services(self) -> list[str]:
+        """The Services that the user's own clients reach through an address, as NAMESPACE/NAME[:PORT]."""
+        templates = [*self.addresses.values(), "" if self.traffic.host else self.traffic.service]
+        return list(dict.fromkeys(service for template in templates for service in services_in(template)))
 
     def with_node_pools(self, described: Mapping[str, NodePool]) -> Self:
         """Return the profile with the settings that a provider has described, where the policy gives none."""

@@ -14,7 +14,7 @@ from evenkeel.base.profile.section import ProfileError
 from evenkeel.base.wording import relative_path
 
 FILE_NAME = "evenkeel.yaml"
-_PRIVILEGED_KEYS = ("disruption", "nodes", "probe_pods", "traffic", "journeys", "prometheus", "grafana")
+_PRIVILEGED_KEYS = ("disruption", "nodes", "probe_pods", "addresses", "traffic", "journeys", "prometheus", "grafana")
 """The sections that permit disruption, run programs or send credentials."""
 
 

@@ -12,6 +12,7 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.recording import MAX_SATURATED_TIME_FRACTION, LocustRun, Status, saturated_fraction
 from evenkeel.chaos.clients.traffic.user_traffic import CPU_HINT, OTHER_NAMES, TOO_MANY_NAMES
+from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
 
@@ -44,6 +45,8 @@ def evaluate(
     ]
     hosts = join_truncated(recording.hosts or ["no host"])
     summary = f"{locust.file}: {locust.users} users sent {sum(map(len, named.values()))} requests to {hosts}"
+    if unmeasured := recording.unmeasured(locust.timeout_s):  # each target has that time as one without a success
+        summary += f"; {path_gaps.describe(unmeasured)}"
     return targets, Check(
         name=CHECK_NAME, verdict=UNKNOWN if problems else PASS, message="; ".join([summary, *problems])
     )

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD, compute_outage
 from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import Call, CallHistory, by_name
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.latency import quantile
@@ -127,6 +128,7 @@ def max_outage_s(span: Span) -> float:
     for name, named in by_name(calls).items():
         if any(call.error or call.duration_s > outages.RESOLUTION_S for call in named):
             named += _until_recovery(named, later.get(name, ()))
+            _require_path(span.history, span.end, named[-1].end)
             outage = compute_outage(named, since=span.start, until=span.end)
             longest_s = max(longest_s, outage.proven_s, outage.longest + outage.error_bar)
     return longest_s
@@ -139,6 +141,7 @@ def succeeding(history: CallHistory, since: float) -> bool | None:
     recent = history.between(since, NEVER)
     if any(call.error for call in recent):
         return False
+    since = max([since, *(ended for _, ended in history.unmeasured)])
     new = [call for call in recent if call.start >= since]
     if len(new) < SUCCESS_THRESHOLD or not history.is_complete(max(new[0].end, since + STEADY_S)):
         return None
@@ -221,6 +224,7 @@ def _calls(span: Span) -> list[Call]:
         )
     if not history.is_complete(span.end):
         raise NotMeasuredError("a call was still in flight when the client was interrupted")
+    _require_path(history, span.start, span.end)
     if calls := history.between(span.start, span.end):
         return calls
     raise NotMeasuredError(f"no call was made in those {span.end - span.start:.1f} s; {MORE_CALLS_HINT}")
@@ -264,6 +268,11 @@ def _weighted_calls(span: Span) -> list[tuple[Call, int]]:
         (call, max(1, round(hung_s(call, next_start, span.start) / interval_s)))
         for call, next_start in zip(calls, next_starts, strict=True)
     ]
+
+
+def _require_path(history: CallHistory, start: float, end: float) -> None:
+    if periods := history.unmeasured_between(start, end):
+        raise NotMeasuredError(f"{path_gaps.describe(periods)}; repeat the test, or measure it with chaos.probe")
 
 
 def _require_no_stall(history: CallHistory, start: float, end: float) -> None:

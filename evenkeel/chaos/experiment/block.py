@@ -22,11 +22,13 @@ from evenkeel.base.crash import raise_if_crash, reporting_crashes
 from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.context.experiment_context import OtherFaults
 from evenkeel.chaos.experiment.block_clients import BlockClients
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import metrics
+from evenkeel.chaos.experiment.measuring.clients import affected_nodes
 from evenkeel.chaos.experiment.steps import injection, interference, preparation, recovery, stop_conditions, sustaining
 from evenkeel.chaos.faults.fault_checks import Ending, by_type
 from evenkeel.chaos.history.outside_changes import ChangeWatcher, OwnWrites
@@ -155,6 +157,8 @@ class Block:
             self._changes.watch(interference.workloads(run))
             self.clients.start()
             injection.prepare(run)
+            runs = (run, *self._other_runs())
+            relay.avoid(run.context.cluster, {node for hit in runs for node in affected_nodes(hit.fault, hit.victim)})
             self.clients.before_injection()
             self._changes.watch(dict.fromkeys(run.victim.paths, run.victim.fields))
 

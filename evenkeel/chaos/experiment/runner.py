@@ -11,6 +11,7 @@ import msgspec
 
 from evenkeel.base.crash import raise_if_crash, reporting_crashes
 from evenkeel.chaos.checks.audits import Audits, for_cluster
+from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.probes import startup
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -240,6 +241,8 @@ def refuse_if_busy(cluster: Cluster) -> None:
 def clean_up(settings: Settings) -> None:
     """Remove what the experiments shared and stop the watchdog. Cluster and journal errors are only logged."""
     try:
-        safety_session.end(settings.open_cluster())
+        cluster = settings.open_cluster()
+        relay.close(cluster)
+        safety_session.end(cluster)
     except (ClusterError, JournalError) as error:
         logger.warning("left to the watchdog: %s", error)

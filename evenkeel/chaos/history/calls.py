@@ -45,6 +45,7 @@ class CallHistory(Struct, frozen=True):
     problem: str = ""  # why failures may have gone unnoticed at any time
     faults: Sequence[FaultTimes] = ()  # those of its test session, at any time
     ended_within: str = ""  # the name of a fault whose outage may have come only after `end`
+    unmeasured: Sequence[tuple[float, float]] = ()  # when calls were made that `path_gaps` has set aside
 
     @classmethod
     def of(cls, calls: Iterable[Call]) -> CallHistory:
@@ -55,6 +56,10 @@ class CallHistory(Struct, frozen=True):
     def between(self, start: float, end: float) -> list[Call]:
         """Return the calls that were in flight at any time from `start` to `end`."""
         return [call for call in self.calls if call.end >= start and call.start <= end]
+
+    def unmeasured_between(self, start: float, end: float) -> list[tuple[float, float]]:
+        """Return the periods of unmeasured calls that overlap that time."""
+        return [(began, ended) for began, ended in self.unmeasured if ended >= start and began <= end]
 
     def is_complete(self, until: float) -> bool:
         """Return whether every call that began before that time has an outcome."""

@@ -10,12 +10,14 @@ from urllib.parse import urlsplit
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
 from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.prove import causes, control_group, durations
 from evenkeel.chaos.prove.experiments import possible_aliases
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.chaos.result import FAIL, PASS, Result
 
+MAX_UNMEASURED_S = 15.0  # enough for the relay to reach another API server
 UNUSED = "no request makes that call; add one that does under `probes` in the policy"
 UNSEEN = "only its pods and health checks were watched; add a request under `probes` in the policy, or a journey"
 
@@ -29,6 +31,7 @@ class Caveat(Enum):
     PROBE_NOT_AWAITED = auto()
     NO_CRASH = auto()
     SHARED_PORT = auto()
+    RELAY_INTERRUPTED = auto()
 
 
 def omission(
@@ -58,6 +61,7 @@ def omission(
     reasons += [
         f"{each.name} was not measured throughout the fault" for each in gaps if each.is_users or not cuts_power
     ]
+    reasons += _relay_gaps(trial, relevant)
     reasons += [
         f"the work of {name} can't be judged: {each.problem}" for name, each in trial.work.items() if each.problem
     ]
@@ -79,6 +83,17 @@ def omission(
     is_seen = any(each.is_real for each in relevant) or (subject.scenario is not None and bool(relevant))
     has_own_probes = any(target.kind == "app" for target in result.targets) and trial.fault.hits_nodes
     return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)
+
+
+def _relay_gaps(trial: Trial, relevant: Sequence[Requests]) -> Iterator[str]:
+    """Yield the user's clients that have missed too much. Real requests from within the cluster bridge a short gap."""
+    is_bridged = any(requests.is_real and not requests.is_users for requests in relevant)
+    for requests in relevant:
+        if periods := trial.unmeasured(requests):
+            is_short = sum(end - start for start, end in periods) <= MAX_UNMEASURED_S
+            has_resumed = bool(requests.started_between(periods[-1][1], inf))
+            if not (is_bridged and is_short and has_resumed):
+                yield f"{requests.name}: {path_gaps.describe(periods)}"
 
 
 def may_have_been_idle(application: Application, trial: Trial, subject: Subject) -> bool:
@@ -104,6 +119,8 @@ def caveats(application: Application, trial: Trial, subject: Subject) -> Iterato
         yield Caveat.SHARED_PORT
     if subject.scenario is Scenario.POD:
         yield Caveat.NO_CRASH
+    if any(map(trial.unmeasured, trial.requests)):
+        yield Caveat.RELAY_INTERRUPTED
 
 
 def _stayed_reachable(application: Application, trial: Trial, subject: Subject) -> bool:

@@ -13,9 +13,11 @@ from math import inf
 from msgspec.structs import replace
 
 from evenkeel.base import progress
+from evenkeel.base.profile import on_kind
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.timing.waiting import attempts, wait_until
-from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement
+from evenkeel.chaos.clients.addresses import relay
+from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement, require_address
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import network_policy, placements, routes, served, service_requests, startup
 from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S
@@ -93,6 +95,10 @@ class Traffic:
         self._follower = Follower(rest, self._lives, nodes=False)
         self._stack.callback(self._follower.stop)
         self._follower.start()
+        relay.connect_policy(self._settings)
+        if on_kind.applies(self._settings.cluster, self._settings.environment):
+            for reference in self._profile.journeys:
+                require_address(reference)
         for journey in self._journeys:
             self._stack.callback(journey.stop)
             journey.start()
@@ -154,6 +160,7 @@ class Traffic:
 
     def keep_sending(self, avoided: Collection[str] = ()) -> None:
         """Replace the probe pods if they are old, silent, or on an `avoided` node. Without another, none runs."""
+        relay.avoid(self.context.cluster, avoided)
         now = time.monotonic()
         targets = [*self.targets, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
         if self._sender is not None and self._sender.nodes.isdisjoint(avoided):

@@ -76,6 +76,8 @@ class Requests:
         history, latest = self.history, self._latest(STEADY_S)
         timeout_s = service_requests.HANG_S if self.target is None else self.target.timeout_s
         is_overdue = any(start < history.end - timeout_s for start in history.in_flight)
+        if history.unmeasured_between(history.end - STEADY_S, inf):
+            return False
         return bool(latest) and all(call.ok for call in latest) and not is_overdue and not history.problem
 
     @property
@@ -151,6 +153,10 @@ class Trial:
         failed = [call for call in calls if call.error]
         noise = self.noise.get(requests.name, 0.0)
         return failed if not noise or len(failed) > NOISE_FACTOR * (noise * len(calls) + 1) else []
+
+    def unmeasured(self, requests: Requests) -> list[tuple[float, float]]:
+        """Return when, since the injection, calls were made whose path to an address did not work."""
+        return requests.history.unmeasured_between(self.injected, self.ended)
 
     def gap_s(self, requests: Requests) -> float:
         """Return the longest time since the injection in which it is unknown what these requests experienced."""

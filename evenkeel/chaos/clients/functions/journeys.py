@@ -8,6 +8,7 @@ import inspect
 import math
 import sys
 import threading
+import time
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -15,6 +16,8 @@ from types import ModuleType
 
 from msgspec.structs import replace
 
+from evenkeel.base.timing.waiting import wait_until
+from evenkeel.chaos.clients.addresses.process import forwarder, measured
 from evenkeel.chaos.clients.functions import settling
 from evenkeel.chaos.clients.functions.caller import Attempt, describe, name_of
 from evenkeel.chaos.clients.functions.pytest_process import PytestProcess
@@ -22,7 +25,9 @@ from evenkeel.chaos.clients.functions.schedule import Schedule, error_of
 from evenkeel.chaos.clients.functions.settling import Check, Settlement
 from evenkeel.chaos.history.calls import CallHistory
 
-__all__ = ["Journey", "JourneyError", "Settlement"]
+__all__ = ["Journey", "JourneyError", "Settlement", "require_address"]
+
+REPORT_TIMEOUT_S = 3.0  # for the forwarder to report a connection
 
 
 class JourneyError(ValueError):
@@ -60,7 +65,7 @@ class Journey:
 
     def history(self, start: float) -> CallHistory:
         """Return the calls so far, for a journey whose warm-up ended at `start`."""
-        history = self.schedule.history(start)
+        history = measured(self.schedule.history(start))
         return replace(history, problem=(self._pytest.failure() if self._pytest else "") or history.problem)
 
     def settle(self, until: float, patience_s: float = 30, since: float = -math.inf) -> Settlement:
@@ -114,6 +119,24 @@ class Journey:
         with self._lock:
             self._checks.append((attempt.ended, attempt.value))
         return ""
+
+
+def require_address(reference: str) -> None:
+    """Call a journey once while no other runs. Raise `JourneyError` unless it uses the address of a Service.
+
+    One that calls a real system instead would succeed whatever happens to the application under test.
+    """
+    journey = Journey(reference, rate=1 / 60)
+    started = time.monotonic()
+    journey.start()
+    try:
+        wait_until(lambda: bool(journey.schedule.history(started).calls), 2 * journey.schedule.timeout_s)
+    finally:
+        journey.stop()
+    if not wait_until(lambda: forwarder.log().sent_at > started, REPORT_TIMEOUT_S):
+        errors = "".join(f" ({call.error})" for call in journey.schedule.history(started).calls if call.error)
+        advice = "read its URL from one of the environment variables under `addresses` in the policy"
+        raise JourneyError(reference, f"it sent nothing to this cluster{errors}; {advice}")
 
 
 def _last_part(reference: str) -> str:

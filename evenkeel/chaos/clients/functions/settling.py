@@ -10,6 +10,7 @@ from contextlib import closing
 from typing import NamedTuple
 
 from evenkeel.base.timing.waiting import map_in_threads
+from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.functions.caller import Caller, is_unfinished
 
 Check = Callable[[], object]
@@ -17,6 +18,7 @@ Check = Callable[[], object]
 THREADS = 16
 POLL_S = 0.5
 MAX_PATIENCES = 4
+RELAY_FAILED = "the relay to the Service was interrupted"
 _NO_ROUTE = (errno.EHOSTUNREACH, errno.EHOSTDOWN, errno.ENETUNREACH, errno.ENETDOWN)
 
 
@@ -38,7 +40,11 @@ def settle(checks: Sequence[Check], timeout_s: float, patience_s: float) -> Sett
     while True:
         # The last round begins after the patience has run out, so that no loss rests on an old answer.
         is_last = time.monotonic() - progressed >= patience_s
+        began = time.monotonic()
         outcomes = map_in_threads(lambda index: _evaluate(checks[index], timeout_s, deadline), pending, THREADS)
+        if False in outcomes and _was_interrupted(began):
+            outcomes = [RELAY_FAILED if outcome is False else outcome for outcome in outcomes]
+            answers = {index: holds for index, holds in answers.items() if holds}  # the others may hold by now
         for index, outcome in zip(pending, outcomes, strict=True):
             if isinstance(outcome, bool):
                 answers[index] = outcome
@@ -56,6 +62,11 @@ def settle(checks: Sequence[Check], timeout_s: float, patience_s: float) -> Sett
     elif pending and time.monotonic() - progressed < patience_s:
         problem = f"{len(pending)} of {len(checks)} checks did not hold yet, but the backlog was still draining"
     return Settlement(len(checks), lost, problem)
+
+
+def _was_interrupted(since: float) -> bool:
+    """Return whether a check may have failed because the path to an address has cut its connection."""
+    return any(end >= since for _, end in forwarder.gaps().cuts)
 
 
 def _evaluate(check: Check, timeout_s: float, deadline: float) -> bool | str:

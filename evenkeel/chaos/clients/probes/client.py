@@ -50,6 +50,7 @@ PERMISSIONS = (
 SECRET_PERMISSIONS = allow("create deletecollection", "secrets", "", NAMESPACE)
 """Only for the policy's probes, whose requests reach the pod in a Secret."""
 
+PROGRAM = "/evenkeel/prober"
 POLL_S = 0.3
 START_TIMEOUT_S = 30.0
 SIDECAR_TIMEOUT_S = 30.0  # in addition, for a pod with injected containers
@@ -94,7 +95,7 @@ class Client:
             {RUN_ID_LABEL: self._run},
             requests_volume={"name": "requests", **source},
             longest_s=round(lasts_s) + 60,
-            command=["/evenkeel/prober", *inside.arguments(self._key, lasts_s, self._local_targets())],
+            command=[PROGRAM, *inside.arguments(self._key, lasts_s, self._local_targets())],
         )
         manifest, admitted = pod_manifest.admit(self._rest, self.placement, pod)
         for kind in ("ConfigMap", "Secret") if self._is_confidential else ("ConfigMap",):

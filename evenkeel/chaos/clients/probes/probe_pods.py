@@ -22,11 +22,18 @@ MAX_FAILED_NODES = 3  # the cause is then not the node
 class ProbePods:
     """Pods that all send the same requests, until `close`. Blocks may come and go meanwhile."""
 
-    def __init__(self, context: ExperimentContext, session: SafetySession, targets: Sequence[Target]) -> None:
+    def __init__(
+        self,
+        context: ExperimentContext,
+        session: SafetySession,
+        targets: Sequence[Target],
+        lifetime_s: float = LIFETIME_S,
+    ) -> None:
         self.clients: list[Client] = []
         self._context = context
         self._session = session
         self._targets = targets
+        self._lifetime_s = lifetime_s
         self._id = f"probes-{secrets.token_hex(4)}"
         self._namespaces: set[str] = set()  # those whose clean-up is in the journal
         self._removal = ExitStack()
@@ -80,7 +87,7 @@ class ProbePods:
         client = Client(self._context.rest, self._id, placement, self._targets)
         self.clients.append(client)
         try:
-            client.create_pod(LIFETIME_S, evictable=evictable)
+            client.create_pod(self._lifetime_s, evictable=evictable)
         except KeptOutError:
             self.clients.remove(client)
             raise

@@ -19,6 +19,8 @@ from evenkeel.base.installation import content
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.fields import MAX_LOCUST_USERS, Traffic
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.clients.addresses import variables
+from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.traffic.recording import Recording
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.safety.process import terminate_group
@@ -49,7 +51,9 @@ def configured(settings: Settings, profile: Profile) -> Traffic | None:
         "spawn_rate": settings.locust_spawn_rate,
     }
     given = {name: value for name, value in options.items() if value}
-    defaults = profile.traffic if settings.policy_traffic else replace(profile.traffic, locustfile="", host="")
+    defaults = (
+        profile.traffic if settings.policy_traffic else replace(profile.traffic, locustfile="", host="", service="")
+    )
     traffic = replace(defaults, **given)
     if not traffic.locustfile:
         if given:
@@ -57,7 +61,7 @@ def configured(settings: Settings, profile: Profile) -> Traffic | None:
         return None
     if not 0 < traffic.users <= MAX_LOCUST_USERS or traffic.spawn_rate <= 0:
         raise LocustfileError(traffic, f"choose 1 to {MAX_LOCUST_USERS} users, and a spawn rate above 0")
-    return traffic
+    return replace(traffic, host=traffic.host or variables.expand(traffic.service))
 
 
 def default_host(settings: Settings) -> str:
@@ -170,6 +174,7 @@ class Locust:
                 self._offset += len(complete)
                 for line in complete.splitlines():
                     self._recording.add(line)
+                self._recording.gaps = forwarder.gaps()
             recording = self._recording
             return replace(recording, requests=recording.requests[:], statuses=recording.statuses[:])
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.addresses import variables
 from evenkeel.chaos.clients.traffic import locustfile, objectives
 from evenkeel.chaos.context.settings import Settings
 
@@ -20,5 +21,6 @@ def check(settings: Settings) -> str:
     traffic = locustfile.configured(settings, profile)
     if traffic is None:
         return ""
+    variables.export(profile.addresses)
     hosts = locustfile.check(traffic, locustfile.default_host(settings))
     return f"{traffic.users} users of {traffic.locustfile}" + (f" at {join_truncated(hosts)}" if hosts else "")

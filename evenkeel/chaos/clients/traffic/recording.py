@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.path_gaps import PathGaps, Period, add_period
 
 # One Python process uses one core at most; locust itself warns at 90 %. On a shared machine a process can be
 # starved at a much lower use, which shows as late timers.
@@ -67,6 +68,7 @@ class Recording(Struct):
     exceptions: list[TaskException] = []
     hosts: list[str] | None = None
     error: str = ""
+    gaps: PathGaps = PathGaps()
 
     def add(self, line: bytes) -> None:
         """Add one line of the file."""
@@ -94,10 +96,20 @@ class Recording(Struct):
         return self.statuses[-1].at if self.statuses else 0.0
 
     def by_name(self, timeout_s: float) -> dict[str, list[Request]]:
-        """Return the requests of the tasks by name, in the order of their start.
+        """Return the measured requests of the tasks by name, in the order of their start.
 
         A request that has taken longer than `timeout_s` is a failed one, whether or not it has ended.
         """
+        return {name: self.gaps.split(requests)[0] for name, requests in self._sent(timeout_s).items()}
+
+    def unmeasured(self, timeout_s: float) -> list[Period]:
+        """Return when requests were sent that the path to an address has affected."""
+        periods: list[Period] = []
+        for period in sorted(period for sent in self._sent(timeout_s).values() for period in self.gaps.split(sent)[1]):
+            add_period(periods, *period)
+        return periods
+
+    def _sent(self, timeout_s: float) -> dict[str, list[Request]]:
         if not self.statuses:
             return {}
         status = self.statuses[-1]

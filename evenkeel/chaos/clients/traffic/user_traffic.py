@@ -20,6 +20,7 @@ from evenkeel.chaos.clients.traffic.recording import (
     Request,
     is_cpu_bound,
 )
+from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import Call, CallHistory
 
 OTHER_NAMES = "(other requests)"  # as in loadtests/run_locustfile.py
@@ -80,6 +81,8 @@ class UserTraffic:
         for name, requests in self._evaluated(recording).items():
             if name == OTHER_NAMES:
                 raise LocustfileError(traffic, TOO_MANY_NAMES)
+            if not requests:
+                raise LocustfileError(traffic, path_gaps.describe(recording.unmeasured(traffic.timeout_s)))
             if all(request.error for request in requests):
                 errors = outages.describe_failures(requests)
                 hosts = ", ".join(recording.hosts or ())
@@ -126,6 +129,7 @@ class UserTraffic:
             recording.in_flight(traffic.timeout_s),
             [(last.at, status.at) for last, status in pairwise(statuses) if status.timer_lag_s > outages.RESOLUTION_S],
             "; ".join(filter(None, problems)),
+            unmeasured=recording.unmeasured(traffic.timeout_s),
         )
 
     def longest_outage(self, since: float) -> tuple[float, str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from evenkeel.base import progress
+from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.traffic import locustfile, objectives
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -23,6 +24,7 @@ def start(run: ExperimentRun, measurement: Measurement, limit: Callable[[], Outa
     """
     if traffic := locustfile.configured(run.settings, run.profile):
         limit_s = limit().seconds
+        relay.connect_policy(run.settings)
         progress.report(f"starting {traffic.users} users of {traffic.locustfile}")
         measurement.traffic = UserTraffic(traffic, locustfile.default_host(run.settings), limit_s)
         measurement.traffic.wait_for_baseline()

@@ -1,4 +1,4 @@
-"""Compiles prober.c into a static Linux binary for each architecture. The build is reproducible.
+"""Compiles prober.c and relay.c into a static Linux binary for each architecture. The build is reproducible.
 
 `make prober` runs this file to update this machine's binary beside the source, and setup.py calls `compile_binary` for
 a released wheel. It imports only the standard library, because Evenkeel's dependencies are not installed while a wheel
@@ -17,6 +17,7 @@ from importlib import metadata
 from pathlib import Path
 
 SOURCE = Path(__file__).with_name("prober.c")
+RELAY_SOURCE = SOURCE.with_name("relay.c")
 COMPILER_LOCK = Path(__file__).with_name("compiler.lock")
 ZIG_VERSION = "0.17.0"  # compiler.lock and pyproject.toml pin the `ziglang` package to the same version
 COMPILER_FLAGS = ("-std=c11", "-Os", "-Wall", "-Wextra", "-Werror", "-static", "-s")
@@ -36,7 +37,7 @@ def binary_path(architecture: str, directory: Path = SOURCE.parent) -> Path:
 def build_id() -> str:
     """Return the SHA-256 digest of the source, the compiler version and the flags. It is compiled into each binary."""
     settings = " ".join((ZIG_VERSION, *COMPILER_FLAGS, *COMPILER_TARGETS.values()))
-    return hashlib.sha256(settings.encode() + SOURCE.read_bytes()).hexdigest()
+    return hashlib.sha256(settings.encode() + SOURCE.read_bytes() + RELAY_SOURCE.read_bytes()).hexdigest()
 
 
 def is_up_to_date(binary: Path) -> bool:
@@ -75,7 +76,7 @@ def compile_binary(architecture: str, directory: Path, packages: Path | None = N
     with tempfile.TemporaryDirectory(dir=binary.parent) as scratch:  # an interrupted build leaves no partial binary
         output = Path(scratch, "prober")
         command = [sys.executable, "-m", "ziglang", "cc", "-target", COMPILER_TARGETS[architecture], *COMPILER_FLAGS]
-        command += [f'-DBUILD_ID="{build_id()}"', "-o", str(output), SOURCE.name]
+        command += [f'-DBUILD_ID="{build_id()}"', "-o", str(output), SOURCE.name, str(RELAY_SOURCE)]
         compiler = subprocess.run(
             command, cwd=SOURCE.parent, env=os.environ | variables, capture_output=True, text=True, check=False
         )

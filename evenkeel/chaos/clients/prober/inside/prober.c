@@ -750,12 +750,16 @@ static void read_resolv_conf(const char *path)
 		fclose(file);
 }
 
+int relay(void); /* relay.c */
+
 int main(int argc, char **argv)
 {
+	if (argc == 2 && !strcmp(argv[1], "relay"))
+		return relay();
 	static struct pollfd polled[MAX_PROBES];
 	static struct probe *polled_probes[MAX_PROBES];
 	target_count = (argc - FIXED_ARGUMENTS) / ARGUMENTS_PER_TARGET;
-	if (target_count < 1 || (argc - FIXED_ARGUMENTS) % ARGUMENTS_PER_TARGET || target_count > MAX_TARGETS) {
+	if (argc < FIXED_ARGUMENTS || (argc - FIXED_ARGUMENTS) % ARGUMENTS_PER_TARGET || target_count > MAX_TARGETS) {
 		fputs("usage: prober KEY SECONDS RESOLV_CONF REQUESTS [KIND HOST PORT]...\nbuild ID " BUILD_ID "\n",
 		    stderr);
 		return 4;

@@ -1,0 +1,82 @@
+"""What the forwarder exchanges with its parent, as lines of JSON, and with relay.c, as frames."""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Mapping
+from enum import IntEnum
+
+from msgspec import Struct
+
+from evenkeel.kube.connection.endpoint import Endpoint
+
+LOOPBACK = "127.0.0.1"
+HEARTBEAT_S = 0.1
+WINDOW = 1 << 18  # the bytes that one connection may have under way in each direction; as in relay.c
+MAX_PAYLOAD = 1 << 15
+HEADER = struct.Struct("!III")  # the kind of a frame, the number of its connection, and a size in bytes
+
+
+class Frame(IntEnum):
+    """The kinds of frames, as in relay.c."""
+
+    OPEN = 0  # its payload is the host and the port, each followed by a zero byte
+    DATA = 1
+    END = 2  # the sender has no more data, but still receives
+    RESET = 3
+    CREDIT = 4  # so many bytes were passed on, and may be sent in addition
+    PING = 5  # the relay returns it
+    EXHAUSTED = 6  # the relay has reset the connection, because it lacks memory, files or ports itself
+
+
+class Config(Struct, frozen=True):
+    """The state that the parent wants. Each replaces the one before."""
+
+    services: tuple[str, ...] = ()  # each has a port
+    routes: Mapping[str, tuple[str, int]] = {}  # their hosts and ports in the cluster, if they exist
+    exec_url: str = ""  # it starts a relay; empty if there is no pod
+    api: Endpoint | None = None
+    number: int = 0
+
+
+class Configured(Struct, tag=True, array_like=True):
+    """The `Config` with that number is in effect."""
+
+    number: int
+    ports: Mapping[str, int]
+
+
+class Connected(Struct, tag=True, array_like=True):
+    """New connections use this stream, unless `error` says why it could not be opened."""
+
+    exec_url: str
+    error: str = ""
+
+
+class Heartbeat(Struct, tag=True, array_like=True):
+    """A ping has returned from the relay. Times are seconds on the monotonic clock."""
+
+    sent: float
+    returned: float
+
+
+class Used(Struct, tag=True, array_like=True):
+    """A client needs the path, if only to wait for a response."""
+
+    at: float
+    sent_at: float  # when one last connected or sent something
+
+
+class Cut(Struct, tag=True, array_like=True):
+    """The path itself has ended a connection, or a client has just noticed that."""
+
+    at: float
+
+
+class UnseenFailure(Struct, tag=True, array_like=True):
+    """A client has only connected, which always succeeds on loopback, and the Service did not respond."""
+
+    at: float
+
+
+Event = Configured | Connected | Heartbeat | Used | Cut | UnseenFailure

@@ -1,0 +1,185 @@
+"""Starts the forwarder, and reads its events. It lives as long as this process, so that an address never changes."""
+
+from __future__ import annotations
+
+import atexit
+import math
+import os
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.clients.addresses import messages
+from evenkeel.chaos.clients.addresses.messages import HEARTBEAT_S, Config
+from evenkeel.chaos.history.calls import CallHistory
+from evenkeel.chaos.history.path_gaps import LONG_DELAY_S, PathGaps, Period, add_period
+from evenkeel.kube.clusters.cluster import ClusterError
+
+JITTER_S = 0.25  # by which a busy machine may delay the forwarder or a heartbeat
+TIMEOUT_S = 20.0
+POLL_S = 0.01
+_decoder: msgspec.json.Decoder[messages.Event] = msgspec.json.Decoder(messages.Event)
+
+
+class AddressError(ClusterError):
+    """A Service can't get an address. The message says why, and what to do."""
+
+
+class PathLog:
+    """What the forwarder's events say about the path. Times are seconds on the monotonic clock."""
+
+    def __init__(self) -> None:
+        self.configured = messages.Configured(0, {})
+        self.connected = messages.Connected("")
+        self.confirmed_at = math.inf  # until when the path is known to have worked; infinite while it need not
+        self.sent_at = self._used_at = -math.inf
+        self._round_trip_s = math.inf  # the shortest, which the distance to the cluster explains
+        self._delays: list[Period] = []
+        self._is_delay_felt = True  # whether a client was there during the last of those
+        self._cuts: list[Period] = []
+        self._unseen_failures: list[Period] = []
+
+    def add(self, event: messages.Event) -> None:
+        """Add the next event."""
+        match event:
+            case messages.Configured():
+                self.configured = event
+            case messages.Connected():
+                self.connected = event
+            case messages.Heartbeat(sent, returned):
+                self._round_trip_s = min(self._round_trip_s, returned - sent)
+                self.confirm(sent, returned)
+            case messages.Used(at, sent_at):
+                self.sent_at = max(self.sent_at, sent_at)
+                self._note_use(at)
+            case messages.Cut(at):
+                self._note_use(at)
+                add_period(self._cuts, at - JITTER_S, at + JITTER_S)
+            case messages.UnseenFailure(at):
+                add_period(self._unseen_failures, at - JITTER_S, at + JITTER_S)
+
+    def confirm(self, until: float, now: float) -> None:
+        """Record that the path has worked at the time `until`."""
+        if self._is_overdue(now):
+            if not self._is_delay_felt and self._delays[-1][1] < self.confirmed_at:
+                self._delays.pop()
+            add_period(self._delays, self.confirmed_at, now)
+            self._is_delay_felt = self._used_at >= self._delays[-1][0]
+        self.confirmed_at = until
+
+    def _note_use(self, at: float) -> None:
+        self._used_at = at
+        # A forwarder that did not run sees its clients only afterwards.
+        self._is_delay_felt = self._is_delay_felt or at < self._delays[-1][1] + LONG_DELAY_S
+
+    def _is_overdue(self, now: float) -> bool:
+        return now > self.confirmed_at + HEARTBEAT_S + self._round_trip_s + JITTER_S
+
+    def gaps(self, now: float) -> PathGaps:
+        """Return the gaps so far. A past delay that no client felt is none, so other clients are not affected."""
+        delays = self._delays[:] if self._is_delay_felt else self._delays[:-1]
+        if self._is_overdue(now):
+            add_period(delays, self.confirmed_at, now)
+        return PathGaps(delays, self._cuts[:], self._unseen_failures[:])
+
+
+class ForwarderProcess:
+    """A forwarder, which starts with its first address and ends with this process, even by SIGKILL. It is thread-safe.
+
+    Each method that changes it raises `AddressError` if it does not respond.
+    """
+
+    def __init__(self) -> None:
+        self._config = Config()
+        self._log = PathLog()
+        self._offset = 0
+        self._process: subprocess.Popen[bytes] | None = None
+        self._reading, self._configuring = threading.RLock(), threading.RLock()
+
+    def port(self, service: str) -> int:
+        """Return the port on loopback for a Service. Connections to it fail until it has a route and a relay."""
+        with self._configuring:
+            self.configure(services=tuple(sorted({*self._config.services, service})))
+        return self.log().configured.ports[service]
+
+    def disconnect(self) -> None:
+        """End all connections, and the stream to the relay."""
+        with suppress(AddressError):
+            self.configure(routes={}, exec_url="", api=None)
+        with self._reading:
+            self.log().confirm(math.inf, time.monotonic())
+
+    def configure(self, **changes: Any) -> None:
+        """Change these fields of the `Config`, and wait until that is in effect."""
+        with self._configuring:
+            config = replace(self._config, **changes)
+            process = self._process or self._start()
+            assert process.stdin is not None
+            if config != self._config:
+                self._config = replace(config, number=config.number + 1)
+                with suppress(BrokenPipeError):
+                    process.stdin.write(msgspec.json.encode(self._config) + b"\n")
+                    process.stdin.flush()
+            for _ in attempts(TIMEOUT_S, POLL_S):
+                if process.poll() is not None:
+                    break
+                if self.log().configured.number == self._config.number:
+                    return
+        raise AddressError("the process that forwards the addresses of Services has stopped; run this again")
+
+    def _start(self) -> subprocess.Popen[bytes]:
+        self._events = tempfile.TemporaryFile()  # noqa: SIM115 - `stop` closes it
+        self._process = subprocess.Popen(
+            [sys.executable, "-m", "evenkeel.chaos.clients.addresses.forwarder"],
+            stdin=subprocess.PIPE,
+            stdout=self._events,
+            cwd=Path(__file__).resolve().parents[4],
+            start_new_session=True,  # fixtures may still need their addresses after Ctrl-C
+        )
+        return self._process
+
+    def stop(self) -> None:
+        """End the process, and forget its addresses."""
+        with self._reading:
+            if self._process is not None:
+                self._process.kill()
+                self._process.communicate()
+                self._events.close()
+            self._process, self._config, self._log, self._offset = None, Config(), PathLog(), 0
+
+    def log(self) -> PathLog:
+        """Return the log with all events so far."""
+        with self._reading:
+            if self._process is not None:
+                descriptor = self._events.fileno()
+                data = os.pread(descriptor, os.fstat(descriptor).st_size - self._offset, self._offset)
+                complete = data[: data.rfind(b"\n") + 1]
+                self._offset += len(complete)
+                for event in _decoder.decode_lines(complete):
+                    self._log.add(event)
+            return self._log
+
+    def gaps(self) -> PathGaps:
+        """Return when the path has not worked so far. There are no gaps in a run without addresses."""
+        now = time.monotonic()
+        with self._reading:
+            return self.log().gaps(now)
+
+
+forwarder = ForwarderProcess()
+atexit.register(forwarder.stop)
+
+
+def measured(history: CallHistory) -> CallHistory:
+    """Return the history of a client on this machine, without the calls that the path to an address has affected."""
+    calls, unmeasured = forwarder.gaps().split(history.calls)
+    return replace(history, calls=calls, unmeasured=unmeasured)

@@ -1,0 +1,211 @@
+"""Keeps a relay running in the cluster, from a run's first address until its end.
+
+Its pod is a probe pod without requests, so it is admitted, joins a mesh and is removed as those are.
+"""
+
+from __future__ import annotations
+
+import logging
+import threading
+import time
+from collections.abc import Collection
+from contextlib import ExitStack, closing, suppress
+from urllib.parse import urlencode
+
+from evenkeel.base import progress
+from evenkeel.base.timing.waiting import wait_until
+from evenkeel.chaos.clients import access
+from evenkeel.chaos.clients.addresses import routes, variables
+from evenkeel.chaos.clients.addresses.messages import LOOPBACK, Connected
+from evenkeel.chaos.clients.addresses.process import TIMEOUT_S, AddressError, forwarder
+from evenkeel.chaos.clients.probes import placements, startup
+from evenkeel.chaos.clients.probes.client import PROGRAM, Client
+from evenkeel.chaos.clients.probes.pod_manifest import CONTAINER
+from evenkeel.chaos.clients.probes.probe_pods import ProbePods
+from evenkeel.chaos.context.application import SERVICE, Application, resolve
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.safety import safety_session
+from evenkeel.chaos.safety.preflight import allow, require_permissions
+from evenkeel.kube.artifacts.tools import ArtifactError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.rest import Rest, RestError, resource_path
+
+logger = logging.getLogger("evenkeel.experiments")
+
+LIFETIME_S = 6 * 3600.0  # longer than a probe pod's, because a new pod means new connections
+POLL_S = 2.0
+REPLACE_AFTER_S = 5.0  # without a stream
+RECONNECT_S = 2.0  # for clients to replace their connections
+
+
+class Relay:
+    """The pod, and a thread that replaces it, follows the Services and renews the credentials."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._context = ExperimentContext(cluster, Rest.for_cluster(cluster), [])
+        self._routes: dict[str, tuple[str, int] | None] = {}  # None: the Service was deleted
+        self._pod: Client | None = None
+        self._avoided: Collection[str] = ()  # the nodes of the latest fault
+        self._removal = ExitStack()
+        self._lock = threading.Lock()
+        self._closed = threading.Event()
+        self._thread = threading.Thread(target=self._look_after, name="relay", daemon=True)
+
+    def add(self, service: str) -> None:
+        """Lead the address of a Service to it, starting the pod if necessary."""
+        with self._lock:
+            try:
+                self._routes[service] = routes.find(self._context.rest, service)
+            except RestError:  # a fault may have stopped the API
+                if service not in self._routes:
+                    raise
+            self._send_routes()
+            if self._pod is None:
+                self._start(service)
+
+    def _start(self, service: str) -> None:
+        context = self._context
+        progress.report(f"starting a relay to {service}")
+        context.applications = _nearby_application(context.rest, service)
+        session = safety_session.for_cluster(context.cluster)
+        session.acquire_lease(context.rest)
+        session.guard.check()
+        with ExitStack() as removal:
+            self._pods = removal.enter_context(closing(ProbePods(context, session, [], LIFETIME_S)))
+            removal.callback(forwarder.disconnect)
+            pod = self._new_pod()
+            if advice := startup.network_advice(context, pod.placement):
+                logger.warning("If this cluster enforces it, %s", advice)
+            self._use(pod)
+            self._removal = removal.pop_all()
+        self._thread.start()
+
+    def avoid(self, nodes: Collection[str]) -> None:
+        """Move the pod if it is on one of these nodes, and another can run it."""
+        with self._lock:
+            self._avoided = nodes
+            if self._pod is not None and self._pod.node in nodes and placements.candidates(self._context, nodes):
+                progress.report(f"moving the relay away from {self._pod.node}")
+                self._use(self._new_pod())
+                self._delete_unused_pods()
+                time.sleep(RECONNECT_S)
+
+    def close(self) -> None:
+        """End all connections, and remove the pod."""
+        self._closed.set()
+        with self._lock:
+            self._removal.close()
+
+    def _new_pod(self) -> Client:
+        """Start a pod, if possible on another node than the last, and on one that faults have no reason to hit."""
+        context = self._context
+        candidates = placements.candidates(context, self._avoided) or placements.candidates(context, ())
+        for namespace in {placement.namespace for placement in candidates}:
+            if require_permissions(context.rest, allow("create get", "pods/exec", "", namespace)):
+                raise AddressError(f"an address needs pods/exec in namespace {namespace}; grant `create` and `get`")
+        serving = {pod.spec.node_name for app in context.applications for pod in context.about(app).app_pods()}
+        last = self._pod.node if self._pod else ""
+        candidates.sort(key=lambda placement: (placement.name == last, placement.name in serving))
+        self._delete_unused_pods()
+        *_, pod = self._pods.start(candidates, len(self._pods.clients) + 1)
+        if pod is self._pod:
+            raise AddressError("no other relay pod starts; see the events of its namespace")
+        return pod
+
+    def _use(self, pod: Client) -> None:
+        api = access.endpoint(self._context)
+        query = {"command": [PROGRAM, "relay"], "container": CONTAINER, "stdin": "true", "stdout": "true"}
+        path = resource_path("pods", pod.placement.namespace, pod.pod, "exec")
+        url = f"{api.url}{path}?{urlencode(query, doseq=True)}"
+        forwarder.configure(exec_url=url, api=api)
+        if not wait_until(lambda: forwarder.log().connected == Connected(url), TIMEOUT_S):
+            error = forwarder.log().connected.error
+            raise AddressError(f"the relay on {pod.node} can't be reached: {error}; check that `kubectl exec` works")
+        self._pod = pod
+
+    def _delete_unused_pods(self) -> None:
+        for pod in [pod for pod in self._pods.clients if pod is not self._pod]:
+            self._pods.delete(pod)
+
+    def _look_after(self) -> None:
+        while not self._closed.wait(POLL_S):
+            # The next round tries again, and calls are unmeasured until then.
+            with self._lock, suppress(ClusterError, ArtifactError):
+                if not self._closed.is_set():
+                    self._follow_services()
+                    self._replace_lost_pod()
+
+    def _follow_services(self) -> None:
+        """A Service that is created again has another cluster IP, and its old one may be given to another."""
+        for service in self._routes:
+            try:
+                self._routes[service] = routes.find(self._context.rest, service)
+            except AddressError:
+                self._routes[service] = None
+        self._send_routes()
+
+    def _send_routes(self) -> None:
+        existing = {service: route for service, route in self._routes.items() if route}
+        forwarder.configure(routes=existing, api=access.endpoint(self._context))
+
+    def _replace_lost_pod(self) -> None:
+        if _is_disconnected():
+            pod = self._new_pod()
+            if _is_disconnected():  # or else only the API was away
+                self._use(pod)
+            self._delete_unused_pods()
+
+
+def _is_disconnected() -> bool:
+    log = forwarder.log()
+    return bool(log.connected.error) and time.monotonic() > log.confirmed_at + REPLACE_AFTER_S
+
+
+def _nearby_application(rest: Rest, reference: str) -> list[Application]:
+    """Return the workload whose image and mesh the pod may use: that of the Service, or another in its namespace."""
+    namespace, name, _ = routes.split(reference)
+    others = (service.name for service in rest.items(resource_path("services", namespace), Service))
+    for service in (name, *others):
+        with suppress(ClusterError):
+            return [resolve(rest, Application(SERVICE, namespace, service))]
+    return []
+
+
+_relays: dict[tuple[str, ...], Relay] = {}  # by cluster; there is at most one
+
+
+def connect(cluster: Cluster, service: str) -> tuple[str, int]:
+    """Return the working address of NAMESPACE/NAME[:PORT]. The user must have permitted changes of the cluster.
+
+    Raises:
+        ClusterError: There is no such Service or port, or no relay starts.
+        GuardError, JournalError, StateError, LeaseBusyError: As for any change of the cluster.
+        ArtifactError: The relay can't be built.
+    """
+    key = safety_session.cluster_key(cluster)
+    if _relays.keys() - {key}:
+        raise AddressError("the addresses of this process lead to another cluster; test one cluster at a time")
+    _relays.setdefault(key, Relay(cluster)).add(service)
+    return LOOPBACK, forwarder.port(service)
+
+
+def connect_policy(settings: Settings) -> None:
+    """Make the policy's `addresses` and `traffic.service` work, with the errors of `connect`."""
+    profile = settings.load_profile()
+    variables.export(profile.addresses)
+    for service in profile.addressed_services:
+        connect(settings.open_cluster(), service)
+
+
+def avoid(cluster: Cluster, nodes: Collection[str]) -> None:
+    """Keep the relay, if there is one, off the nodes that a fault is about to hit. Raises `ClusterError`."""
+    if relay := _relays.get(safety_session.cluster_key(cluster)):
+        relay.avoid(nodes)
+
+
+def close(cluster: Cluster) -> None:
+    """Remove the relay, if there is one."""
+    if relay := _relays.pop(safety_session.cluster_key(cluster), None):
+        relay.close()

@@ -1,0 +1,65 @@
+"""Finds where a caller in the cluster connects to reach a Service, which is written NAMESPACE/NAME[:PORT].
+
+Source: Kubernetes documentation, "Service".
+"""
+
+from __future__ import annotations
+
+import re
+
+from evenkeel.base.profile import addresses
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.addresses.process import AddressError
+from evenkeel.chaos.clients.probes import health
+from evenkeel.kube.objects.networking import Service, ServicePort
+from evenkeel.kube.objects.pod import Pod, PodTemplate
+from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.selectors import matches_map
+
+
+def split(reference: str) -> tuple[str, str, str]:
+    """Return the namespace, the name and any port. Raises `AddressError` if the reference is malformed."""
+    if not re.fullmatch(addresses.SERVICE, reference):
+        raise AddressError(f"{reference!r} names no Service; write NAMESPACE/NAME or NAMESPACE/NAME:PORT")
+    service, _, port = reference.partition(":")
+    namespace, _, name = service.partition("/")
+    return namespace, name, port
+
+
+def find(rest: Rest, reference: str) -> tuple[str, int]:
+    """Return the host and the port. The host is the cluster IP if there is one, and otherwise a DNS name.
+
+    Raises:
+        AddressError: There is no such Service or port.
+        RestError: A request failed.
+    """
+    namespace, name, wanted = split(reference)
+    services = {service.name: service for service in rest.items(resource_path("services", namespace), Service)}
+    if (service := services.get(name)) is None:
+        others = join_truncated(sorted(services)) or "none"
+        raise AddressError(f"there is no Service {namespace}/{name}; that namespace has {others}")
+    if service.spec.cluster_ip not in ("", "None"):
+        return service.spec.cluster_ip, _port(service, wanted).port
+    host = f"{name}.{namespace}.svc"
+    if wanted.isdigit() and not service.spec.ports:
+        return host, int(wanted)
+    return host, _pod_port(rest, service, _port(service, wanted))
+
+
+def _port(service: Service, wanted: str) -> ServicePort:
+    ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
+    matching = [port for port in ports if wanted in ("", str(port.port), port.name)]
+    if len(matching) != 1:
+        name = "/".join(service.key)
+        choices = ", ".join(f"{name}:{port.name or port.port}" for port in ports)
+        raise AddressError(f"name one TCP port of Service {name}; it has {choices or 'none'}")
+    return matching[0]
+
+
+def _pod_port(rest: Rest, service: Service, port: ServicePort) -> int:
+    """Nothing translates the ports of a headless Service, so its callers use those of its pods."""
+    if isinstance(port.target, int):
+        return port.target
+    pods = rest.items(resource_path("pods", service.namespace), Pod)
+    selected = (PodTemplate(spec=pod.spec) for pod in pods if matches_map(service.spec.selector, pod.labels))
+    return next(filter(None, (health.port_number(port.target, pod) for pod in selected)), port.port)
