@@ -45,6 +45,7 @@ nav:
       - how-to/fix.md
       - how-to/dependencies.md
       - how-to/pytest.md
+      - how-to/addresses.md
       - how-to/prove.md
       - how-to/probes.md
       - how-to/load.md

@@ -68,6 +68,8 @@ class Figures:
             span = self._span(wait=False)
         except NotMeasuredError:
             return f"<{self._title}: not measured>"
+        if span.history.unmeasured_between(span.start, span.end):
+            return f"<{self._title}: some calls were not measured>"
         calls = span.history.between(span.start, span.end)
         counts = f"{sum(bool(call.error) for call in calls)} of {len(calls)} calls failed"
         errors = outages.describe_failures(calls)
