@@ -14,11 +14,15 @@ from evenkeel.base import progress
 from evenkeel.base.inputs import programs
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.probes import network_policy
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.clusters.kind import startup
 from evenkeel.kube.clusters.kind.kind import kubectl
 from evenkeel.kube.clusters.kind.startup import Cause, Obstacle
-from evenkeel.kube.rest import Rest, RestError
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.policy import NetworkPolicy
+from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.sources import helm, redaction, sandbox, subcharts
 from evenkeel.sources.declared.installation import Installation, Step, pod_containers
 from evenkeel.sources.model import Document, Manifest
@@ -155,6 +159,24 @@ class Installer:
             with suppress(RestError):
                 return startup.read(self._rest)
         return startup.read(self._rest)
+
+
+def admit_clients(rest: Rest) -> list[str]:
+    """Let Evenkeel's clients through all NetworkPolicies, and return the names of those. Raises `RestError`.
+
+    What comes through an API server's proxy or a node port has the address of a node. So has a pod in the host's
+    network, which must not gain access: if the application has one, the workers are not admitted.
+    """
+    resource = f"{network_policy.API_VERSION}/networkpolicies"
+    policies = rest.items(f"/apis/{resource}", NetworkPolicy)
+    pods = rest.items("/api/v1/pods", Pod)
+    hosts = {pod.spec.node_name for pod in pods if pod.spec.host_network and pod.namespace != "kube-system"}
+    nodes = [node for node in rest.items("/api/v1/nodes", Node) if node.control_plane or not hosts]
+    for manifest in network_policy.exemptions(policies, [node.address for node in nodes if node.name not in hosts]):
+        # The repository may already have a policy of that name, from the advice for a real cluster.
+        metadata = {"generateName": f"{manifest['metadata']['name']}-"}
+        rest.post(resource_path(resource, manifest["metadata"]["namespace"]), manifest | {"metadata": metadata})
+    return ["/".join(policy.key) for policy in policies]
 
 
 def _namespaces_to_create(step: Step) -> Iterator[Manifest]:

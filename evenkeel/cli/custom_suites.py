@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import re
 import sys
 from collections.abc import Iterator, Sequence
@@ -14,6 +15,7 @@ import pytest
 from evenkeel.audit.control import get_control
 from evenkeel.base.inputs import bounded_file
 
+_NO_TESTS = "it has no controls or other tests; put them in files named test_*.py"
 _CONTROL_DECORATOR = re.compile(r"^\s*@(\w+\.)*control\(", re.MULTILINE)
 
 
@@ -37,16 +39,30 @@ class CustomSuitesCheck:
         collected |= {Path(control.function.__code__.co_filename).resolve() for control in controls}
         for folder in self.folders:
             for file in sorted(folder.rglob("*.py")):
-                hidden = any(part.startswith(".") for part in file.relative_to(folder).parts)
-                if not hidden and file.resolve() not in collected and _defines_controls(file):
+                if not _is_hidden(file, folder) and file.resolve() not in collected and _defines_controls(file):
                     raise pytest.UsageError(
                         f"--suites {folder}: pytest does not collect the controls in {file}; "
                         "name the file test_*.py, and define them at its top level"
                     )
             if not any(file.is_relative_to(folder.resolve()) for file in collected):
-                raise pytest.UsageError(
-                    f"--suites {folder}: it has no controls or other tests; put them in files named test_*.py"
-                )
+                raise pytest.UsageError(f"--suites {folder}: {_NO_TESTS}")
+
+
+def check_without_importing(folder: Path) -> None:
+    """Raise `ValueError` unless there are test files, and they parse. Importing one may need its cluster."""
+    found = (file for pattern in ("test_*.py", "*_test.py") for file in folder.rglob(pattern))
+    files = [folder] if folder.is_file() else [file for file in found if not _is_hidden(file, folder)]
+    if not files:
+        raise ValueError(f"--suites {folder}: {_NO_TESTS}")
+    for file in files:
+        try:
+            ast.parse(bounded_file.read_text(file).encode())
+        except SyntaxError as error:
+            raise ValueError(f"--suites {folder}: {error.msg} in line {error.lineno} of {file}; correct it") from error
+
+
+def _is_hidden(file: Path, folder: Path) -> bool:
+    return any(part.startswith(".") for part in file.relative_to(folder).parts)
 
 
 def _defines_controls(file: Path) -> bool:

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from msgspec.structs import replace
 
 from evenkeel.base.result.coverage import CoverageGap
-from evenkeel.base.result.matrix import Matrix, Scenario
+from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
 from evenkeel.base.result.model import ENVIRONMENT_LAYER, Control, Doubt, Run, Verdict
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED, worst_exit_code
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.checks import early_eviction
 from evenkeel.kube.clusters.kind.startup import Obstacle
 from evenkeel.model.impact.coverage import with_gap_rows
 
@@ -45,6 +46,38 @@ def _coverage_control(plan: PlanResult, declared: Collection[str]) -> Control:
         reason=f"no fault has tested {join_truncated(list(reasons))}" if reasons else "",
         doubts=[Doubt(object=name, message=reason) for name, reason in reasons.items()],
     )
+
+
+def mark_untestable(run: Run, reasons: Mapping[Scenario, str]) -> None:
+    """Show the scenarios for which the cluster was too small as unknown. Their estimates describe only that cluster."""
+    if not reasons:
+        return
+    run.controls.append(
+        Control(
+            id="size",
+            title="The cluster has the nodes for every scenario",
+            layer=ENVIRONMENT_LAYER,
+            verdict=Verdict.UNKNOWN,
+            reason=f"not tested: {', '.join(scenario.label for scenario in reasons)}",
+            doubts=[Doubt(object=scenario.label, message=reason) for scenario, reason in reasons.items()],
+        )
+    )
+    unknown = {
+        scenario: Cell(scenario=scenario, effect=Effect.UNKNOWN, reason=reason) for scenario, reason in reasons.items()
+    }
+    if run.matrix is not None:
+        rows = [replace(row, cells=[unknown.get(cell.scenario, cell) for cell in row.cells]) for row in run.matrix.rows]
+        run.matrix = replace(run.matrix, rows=rows)
+
+
+def eviction_notes(run: Run) -> list[str]:
+    """Return a sentence for each fault that has skipped a part of the five-minute wait for an eviction."""
+    return [
+        f"In {experiment.name}, all requests succeeded again, so {check.message}."
+        for experiment in run.experiments
+        for check in experiment.checks
+        if check.name == early_eviction.CHECK_NAME
+    ]
 
 
 def session_code(run: Run, exit_code: int) -> int:

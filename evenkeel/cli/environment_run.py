@@ -27,20 +27,31 @@ from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOT
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context.settings import Settings, option_names
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.installer import Installer
+from evenkeel.chaos.installer import Installer, admit_clients
 from evenkeel.chaos.prove import estimation
 from evenkeel.chaos.prove.plan_run import ENDING_ERRORS, PlanRun
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.safety import interrupt
-from evenkeel.cli import audit_output, environment_results, options, prove_runner, run_session, suite_runner
+from evenkeel.cli import (
+    audit_output,
+    environment_preview,
+    environment_results,
+    options,
+    prove_runner,
+    run_session,
+    suite_runner,
+)
 from evenkeel.cli.disruption import build_settings
 from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
 from evenkeel.cli.report_paths import run_directory
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.kind import kind
+from evenkeel.kube.clusters.kind.size import Size
 from evenkeel.kube.clusters.kind.startup import Obstacle
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.rest import Rest
 from evenkeel.report import origin, runs, weaknesses, wording
 from evenkeel.report.environments import rows_of
 from evenkeel.report.writer import RunWriter
@@ -63,6 +74,8 @@ class Request:
     values: Mapping[str, Any]
     seconds: float
     custom_suites: Sequence[Path]
+    size: Size
+    dry_run: bool
     keep: bool
     show_all: bool
     run_dir: Path | None
@@ -73,9 +86,13 @@ def execute(request: Request) -> int:
     with exit_on_error(OSError, LimitError, SourceError, SelectionError, ProfileError):
         policy = profiles.load(on_kind.KIND, policy_file.find_for_cluster(request.values["policy"]))
         name, planned = _plan(request, policy)
-    with exit_on_error(ProviderUnavailableError, ClusterError):
-        kind.require_creatable()
+    preview = environment_preview.Preview(name, planned, policy, request.size, request.custom_suites)
+    with exit_on_error(ProviderUnavailableError, ClusterError, OSError, LimitError, ValueError):
+        for line in preview.check(verbose=request.dry_run):
+            _say(line)
     audit = _audit(request)
+    if request.dry_run:
+        return preview.show(_scope(planned, request.size), request.seconds)
     since = Path(request.values["since"]) if request.values["since"] else None
     with exit_on_error(OSError, runs.NoRunError):
         provenance = origin.collect([HERE], request.values["approved_by"])
@@ -91,6 +108,11 @@ def _plan(request: Request, policy: Profile) -> tuple[str, Installation]:
     if others:
         exit_with_error(f"--environment selects {', '.join([name, *others])}; name one")
     return name, installation.plan(declaration, name, policy.for_manifests().in_scope)
+
+
+def _scope(planned: Installation, size: Size) -> Scope:
+    required = [scenario for scenario in REQUIRED_SCENARIOS if scenario not in size.untestable]
+    return Scope(namespaces=planned.namespaces, required=required, untestable=size.untestable)
 
 
 def _audit(request: Request) -> model.Run:
@@ -131,7 +153,9 @@ class _EnvironmentRun:
             with (
                 interrupt.graceful_shutdown(),
                 progress.reporting_to(partial(_say, hanging=6)),
-                kind.new_cluster(self.request.keep, progress.report) as cluster,
+                kind.new_cluster(
+                    self.request.keep, progress.report, self.request.size, self.writer.directory
+                ) as cluster,
             ):
                 self._install(cluster)
                 self._test()
@@ -144,12 +168,18 @@ class _EnvironmentRun:
 
     def _install(self, cluster: kind.KindCluster) -> None:
         steps = [*self.installation.prerequisites, *self.installation.steps]
-        local = kind.load_local_images(cluster, {image for each in steps for image in each.images}, progress.report)
+        rest = Rest.for_cluster(cluster)
+        nodes_by_image = self.installation.nodes_by_image(rest.items("/api/v1/nodes", Node))
+        local = kind.load_local_images(cluster, nodes_by_image, progress.report)
         self._notes += [f"Images from this machine: {join_truncated(local)}."] if local else []
         if jobs := [each.name for step in steps for each in step.documents if each.kind == "CronJob"]:
             self._notes.append(f"CronJobs are not tested, nor whether they can start: {join_truncated(jobs)}.")
         installer = Installer(self.installation, cluster, local, lambda each: _say(f"Can't start: {each}"))
         self._obstacles = installer.install()
+        if policies := admit_clients(rest):
+            self._note(
+                f"Only the audit shows whether NetworkPolicy {join_truncated(policies)} admits your users: Evenkeel's own clients are exempt."
+            )
         self.writer.run.controls.append(environment_results.start_control(self._obstacles))
         if self._obstacles:
             self._outcomes.append((EXIT_NOTHING_EVALUATED, "not all of the environment has started"))
@@ -165,7 +195,7 @@ class _EnvironmentRun:
             dependencies_file=values["dependencies"],
         )
         settings = replace(settings, environment=self.name)
-        scope = Scope(namespaces=self.installation.namespaces, required=REQUIRED_SCENARIOS)
+        scope = _scope(self.installation, self.request.size)
         running = self._survey(settings, scope)
         if not running:
             self._outcomes.append((EXIT_NOTHING_EVALUATED, "no service runs that a fault could test"))
@@ -261,6 +291,8 @@ class _EnvironmentRun:
         run = self.writer.run
         code = worst_exit_code(code for code, _ in self._outcomes)
         reasons = "; ".join(reason for each, reason in self._outcomes if each)
+        environment_results.mark_untestable(run, self.request.size.untestable)
+        self._notes += environment_results.eviction_notes(run)
         environment_results.complete(run, self._obstacles, self._notes, declared)
         if code not in (0, EXIT_FAILED, EXIT_INTERRUPTED) and not run.problems:
             run.problems.append(reasons)  # so that no report says PASS

@@ -46,8 +46,8 @@ NOTE_WIDTH = 145  # two lines
 MAX_LINES = 6  # of each list below the weaknesses; the report has all
 
 
-def plan_text(plan: Plan, dry_runs: Sequence[runner.Plan], name: str, prefix: str) -> str:
-    """Return the plan for the service or namespace `name`. `dry_runs` has one entry for each fault."""
+def fault_lines(plan: Plan, name: str, prefix: str) -> list[str]:
+    """Return a heading for the service or namespace `name`, and the faults with their durations."""
     subjects = [subject for fault in plan.faults for subject in fault.subjects]
     total = len(subjects) + len(plan.untested)
     duration = f", in about {matrix.format_estimate(plan.seconds)}" if plan.faults else ""
@@ -58,6 +58,12 @@ def plan_text(plan: Plan, dry_runs: Sequence[runner.Plan], name: str, prefix: st
         if fault.hits_nodes:
             tested = [subject.service.removeprefix(prefix) for subject in fault.subjects]
             lines.append(f"       tests {join_truncated(tested, 8)}")
+    return lines
+
+
+def plan_text(plan: Plan, dry_runs: Sequence[runner.Plan], name: str, prefix: str) -> str:
+    """Return the plan for the service or namespace `name`. `dry_runs` has one entry for each fault."""
+    lines = fault_lines(plan, name, prefix)
     lines += [REPAIR_NOTE] if plan.faults else []
     if accepted := sorted({service for dry_run in dry_runs for service in dry_run.blast_radius}):
         lines.append(f"Accepted outages: {', '.join(accepted)}.")

@@ -19,6 +19,7 @@ from evenkeel.cli.prove import NAMESPACE_TIME
 from evenkeel.cli.report_paths import run_directory
 from evenkeel.kube import clusters
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.kind.size import Size
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
 
 app = typer.Typer()
@@ -54,6 +55,16 @@ def run(
             f"default: {NAMESPACE_TIME}.",
         ),
     ] = "",
+    control_planes: Annotated[
+        int, typer.Option(metavar="N", help="With --environment, the control-plane nodes: 1 or 3.")
+    ] = Size.control_planes,
+    workers: Annotated[int, typer.Option(metavar="N", help="With --environment, the workers: 1 to 3.")] = Size.workers,
+    dry_run: Annotated[
+        bool,
+        typer.Option(
+            "--dry-run", help="With --environment, only check the input and this machine, and print the plan."
+        ),
+    ] = False,
     *,
     reader: environments.EnvironmentReader,
     suite_values: dict[str, Any],
@@ -70,22 +81,26 @@ def run(
     cluster_args = options.to_arguments(
         kubeconfig=kubeconfig, context=context, namespace=namespace, owner=owners, complete=complete
     )
+    with exit_on_error(ValueError):
+        size = Size(control_planes, workers)
     if reader.environment:
         from evenkeel.cli import environment_run
 
-        _check_for_environment(cluster, cluster_args, allowed=suite_values["allow_disruption"])
+        _check_for_environment(cluster, cluster_args, allowed=suite_values["allow_disruption"] or dry_run)
         request = environment_run.Request(
             reader=reader,
             values=suite_values,
             seconds=to_seconds(time_limit or NAMESPACE_TIME, "--time"),
             custom_suites=custom_suites or (),
+            size=size,
+            dry_run=dry_run,
             keep=keep,
             show_all=show_all,
             run_dir=run_dir,
         )
         raise typer.Exit(environment_run.execute(request))
-    if reader.has_options or time_limit:
-        exit_with_error("--time and the options for rendering need --environment NAME")
+    if reader.has_options or time_limit or dry_run or size != Size():
+        exit_with_error("--time, --dry-run, and the options for nodes and for rendering need --environment NAME")
     with exit_on_error(ValueError):
         cluster = clusters.select(cluster, kubeconfig, context, fallback="lab")
     provider = clusters.provider(cluster)

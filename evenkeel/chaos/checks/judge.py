@@ -13,6 +13,7 @@ from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import (
     acknowledged_writes,
     dependencies,
+    early_eviction,
     in_cluster,
     leaders,
     locust_requests,
@@ -101,7 +102,7 @@ def _calls_of_test(history: History) -> Iterator[Target]:
 def _measure(history: History, policy: Profile) -> Result:
     cluster, injected = history.cluster, history.times.injected
     requests, locust_checks = _locust(history, policy)
-    targets = [*_probes(history, policy), *requests]
+    targets = [early_eviction.allow_for(history, target) for target in (*_probes(history, policy), *requests)]
     reached = {target.application for target in targets if target.requests}
     corroboration, prometheus_checks = corroborate(history.metrics, policy.corroboration.errors, targets)
     result = replace(
@@ -113,6 +114,7 @@ def _measure(history: History, policy: Profile) -> Result:
             *history.record.checks,
             *_fault_checks(history, policy),
             *recoveries.checks(history, policy),
+            *early_eviction.checks(history),
             *in_cluster.coverage_checks(history.probes),
             *locust_checks,
             *objectives.checks(policy.objectives, history.objectives),

@@ -47,6 +47,10 @@ def checks(history: History, policy: Profile) -> list[Check]:
 
 def _check(history: History, policy: Profile, step: Step) -> Check:
     fault, cluster, times = history.experiment.fault, history.cluster, history.times
+    since = times.injected if step.since is None else step.since
+    if step.at is not None and (skipped_s := times.skipped_between(since, step.at)):
+        description = f"counting the {skipped_s:.0f} s that were skipped, {step.description}"
+        step = replace(step, since=since - skipped_s, description=description)
     check = evaluate(
         step, policy.budget(fault, step.name), cluster.polls_of(step.poller), times.injected, cluster.until
     )

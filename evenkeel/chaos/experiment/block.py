@@ -195,10 +195,10 @@ class Block:
                 recovery.take_ending(self.run, self._endings.pop())
                 self.run.times.injection_finished = self.run.clock.now()
 
-    def wait_for_recovery(self) -> None:
+    def wait_for_recovery(self, meanwhile: Callable[[], None] | None = None) -> None:
         """Wait until everything has recovered that can while the fault lasts. `run.recovered` says whether it did."""
         with self._step():
-            recovery.observe(self.run, self.clients.status)
+            recovery.observe(self.run, self.clients.status, meanwhile)
             self.clients.after_observation()
 
     def stop(self) -> None:

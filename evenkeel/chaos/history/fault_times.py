@@ -21,6 +21,12 @@ class FaultTimes(msgspec.Struct, kw_only=True):
     rollback_finished: float = NEVER
     healthy: float = NEVER  # apart from what the faults of enclosing blocks have hit
     effects_ended: float = NEVER  # the fault's own applications had stayed healthy, which an enclosing fault may delay
+    evicted_early: float = NEVER  # the pods of the failed nodes were deleted before their tolerations had ended
+    skipped_s: float = 0.0  # by so many seconds
+
+    def skipped_between(self, start: float, end: float) -> float:
+        """Return the seconds by which that period would have been longer without an early eviction."""
+        return self.skipped_s if start <= self.evicted_early < end else 0.0
 
 
 class Clock(msgspec.Struct, frozen=True):

@@ -11,6 +11,7 @@ from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.prove.model import Application, PlannedFault, Service
 from evenkeel.chaos.prove.trial import STEADY_S
+from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S
 
 OVERHEAD_S = 5.0
 """The assumed time for the preflight, the health checks and the evaluation."""
@@ -22,6 +23,8 @@ NODE_RETURN_S = 30.0
 """The assumed time from powering a node on until it is Ready and its pods report their status."""
 RESPOND_WITHIN_S = 25.0
 """How long a service may keep failing in a cluster that is healthy again, before it counts as not recovering."""
+STEADY_BEFORE_EVICTION_S = 20.0
+"""How long all requests must succeed after a failed node was tainted, before its pods may be evicted early."""
 MIN_OBSERVATION_S = 10.0
 MAX_NODE_OBSERVATION_S = 460.0  # as in the faults that cut the power of a worker or a zone
 MAX_CONTROL_PLANE_OBSERVATION_S = 90.0
@@ -42,6 +45,8 @@ def with_duration(application: Application, fault: PlannedFault, slowdown: float
     broken = [application.services[name] for name in broken_callers(application, fault)]
     seconds += max((caller.replicas * max(caller.start_s, caller.stop_s) for caller in broken), default=0.0)
     outage_s = max((inf if each is None else each for each in _outages_s(application, fault)), default=0.0)
+    if application.may_evict_early(fault) and outage_s < DEFAULT_TOLERATION_S < recovery_s:
+        seconds -= (DEFAULT_TOLERATION_S - STEADY_BEFORE_EVICTION_S) * slowdown
     return replace(fault, outage_s=outage_s, recovery_s=recovery_s, seconds=seconds)
 
 

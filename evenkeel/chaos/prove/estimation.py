@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from msgspec.structs import replace
 
-from evenkeel.base.profile import measurements
+from evenkeel.base.profile import Profile, measurements, on_kind
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.dependencies import Edge, Observations
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
@@ -61,16 +61,29 @@ def estimate(
         ClusterError: The cluster can't be read.
         UsageError: It has no service in the scope.
     """
-    as_written = settings.read_snapshot()
-    as_written = as_written.with_usage(peaks(as_written))
+    snapshot = settings.read_snapshot()
+    snapshot = snapshot.with_usage(peaks(snapshot))
+    return of_snapshot(snapshot, settings.load_profile(), settings, scope, observations, outcomes)
+
+
+def of_snapshot(
+    as_written: Snapshot,
+    profile: Profile,
+    settings: Settings,
+    scope: Scope,
+    observations: Observations | None = None,
+    outcomes: Sequence[DependencyOutcome] = (),
+) -> Estimates:
+    """Return the estimates for a cluster or for manifests, like `estimate`. This reads nothing."""
     snapshot = as_written if observations is None else as_written.with_observations(observations)
-    profile = settings.load_profile().for_namespace(*scope.namespaces)
+    profile = profile.for_namespace(*scope.namespaces)
     today = datetime.datetime.now(datetime.UTC).date()
     entries = measurements.merge(profile.measured_dependencies, outcomes, today)
     profile = replace(profile, measured_dependencies=tuple(entries))
     matrix = estimate_matrix(snapshot, profile, scope.service)
     application = survey(snapshot, profile, scope.rows(matrix), *scope.namespaces)
     application = dataclasses.replace(application, acceptance=Acceptance.of(profile, today, settings.environment))
+    application = dataclasses.replace(application, owns_cluster=on_kind.applies(settings.cluster, settings.environment))
     owners = build_model(snapshot, profile).cluster.owners if matrix.rows else ()
     loads = {owner.reference: owner.load for owner in owners if owner.load is not None}
     if scope.service:

@@ -31,6 +31,7 @@ from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove import control_group, durations, experiments, services
 from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S, WATCH_S
+from evenkeel.chaos.prove.eviction_wait import EvictionWait
 from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.fault_history import has_lasting_damage
 from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
@@ -180,6 +181,7 @@ class Executor:
         blocks = [self._block(outermost, Probes if experiments.needs_own_probes(fault, settings) else beside_traffic)]
         blocks += [self._block(prepared, BlockClients, is_inner=True) for prepared in inner]
         unused: list[str] = []
+        skip_wait = self._eviction_wait(blocks[0]).poll if application.may_evict_early(fault) else None
         with ExitStack() as stack:
             if fault.kind is Stage.SLOW:
                 stack.enter_context(self.traffic.doubled([subject.service for subject in fault.subjects]))
@@ -193,12 +195,21 @@ class Executor:
                 _hold(block, block.run.times.injection_finished + fault.recovery_s)
                 unused = _unused(block, fault)
             else:
-                block.wait_for_recovery()
+                block.wait_for_recovery(skip_wait)
                 if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or block.clients.has_limits):
                     block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
                 if fault.kind in (Scenario.ROLLOUT, Scenario.DRAIN):
                     self.pause_before_rollback(block, application, fault)
         return blocks, unused
+
+    def _eviction_wait(self, block: Block) -> EvictionWait:
+        """Call it before the injection: the clients that are steady then must become so again."""
+
+        def steady_clients() -> set[str]:
+            return {requests.name for requests in self.traffic.requests() if requests.is_steady}
+
+        before = steady_clients()
+        return EvictionWait(block.run, lambda: block.clients.status.have_recovered() and before <= steady_clients())
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:
         """Wait until no proxy or resolver can lead a starting pod to these Services."""

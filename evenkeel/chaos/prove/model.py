@@ -132,6 +132,7 @@ class Application:
     zones: Mapping[str, str] = field(default_factory=dict)  # by node; empty for a node without a zone
     control_planes: frozenset[str] = frozenset()
     detection_s: float = 0.0  # until a failed node is marked unreachable
+    owns_cluster: bool = False  # the run has created the cluster for it
     max_starts: int = MAX_TARGETS  # the most workloads that may start pods at once
     failing: frozenset[str] = frozenset()  # the services whose requests fail without a fault
     unavailable: Mapping[Kind, str] = field(default_factory=dict)  # why this cluster or account has no such fault
@@ -197,6 +198,10 @@ class Application:
     def is_root(self, service: str, failing: Collection[str]) -> bool:
         """Return whether `service` calls none of the other `failing` ones, except those that call it too."""
         return (self.needs(service, with_soft=True) - self.callers_of(service)).isdisjoint(failing)
+
+    def may_evict_early(self, fault: PlannedFault) -> bool:
+        """Return whether the fault waits for an eviction, and may skip that while all requests succeed."""
+        return self.owns_cluster and fault.kind in (Scenario.NODE, Scenario.ZONE)
 
     def nodes_of(self, fault: PlannedFault) -> set[str]:
         """Return the nodes that a fault may disrupt."""

@@ -113,6 +113,7 @@ class PlanRun:
         self._earlier = recording.earlier_results(self.estimates.snapshot, settings)
         advice = rights_advice(settings, scope, self.estimates.application)
         self._replanner = Replanner(settings, deadline, self._earlier, scope.required, advice)
+        self._replanner.unavailable.update(scope.untestable.items())
         self._traffic = Traffic(settings, self.estimates.application)
         self._repairer = Repairer(settings, self._traffic, lambda: self._replanner.remaining_s > 0)
         self._executor = Executor(self._traffic, self._repairer)

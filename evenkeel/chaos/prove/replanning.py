@@ -83,7 +83,7 @@ class Replanner:
 
     def _exclude_unavailable_scenarios(self, application: Application, subjects: Collection[Subject]) -> None:
         """Exclude what this cluster does not offer, so that more time is not suggested as the remedy for it."""
-        faults = make_plan(application, subjects, Constraints()).faults
+        faults = make_plan(application, subjects, Constraints(unavailable=self.unavailable)).faults
         for kind, fault in {fault.kind: fault for fault in reversed(faults)}.items():
             dry_run = self.dry_run(application, fault)
             if dry_run.not_applicable:

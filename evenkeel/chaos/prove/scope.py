@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
@@ -29,6 +29,7 @@ class Scope:
     service: str = ""
     namespaces: Sequence[str] = ()
     columns: Collection[str] = ()
+    untestable: Mapping[Scenario, str] = field(default_factory=dict)  # why the cluster is too small for each
     required: Collection[Scenario] = ()
 
     @property

@@ -39,7 +39,9 @@ def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespace
     return Application(
         max_starts=max(1, min(MAX_TARGETS, round(STARTS_PER_CPU * min(cpus, default=1)))),
         services={
-            row.name: _service(row, backends[row.name]) if row.name in backends else Service(row=row, replicas=0)
+            row.name: _service(row, backends[row.name], admitted=not cluster.from_manifests)
+            if row.name in backends
+            else Service(row=row, replicas=0)
             for row in rows  # a Service that selects nothing has a row, but no backend
         },
         zones={node.name: node.zone for node in nodes},
@@ -60,7 +62,7 @@ def _names(backend: Backend) -> list[str]:
     return ["/".join(service.key) for service in backend.services] or [row_name(backend)]
 
 
-def _service(row: Row, backend: Backend) -> Service:
+def _service(row: Row, backend: Backend, *, admitted: bool) -> Service:
     ready = [pod for pod in backend.pods if pod.ready]
     tolerations = [pod.info.spec.tolerations for pod in ready]
     containers = [container for pod in ready for container in pod.info.spec.containers or ()]
@@ -81,7 +83,7 @@ def _service(row: Row, backend: Backend) -> Service:
         start_s=max((min(pod.lifecycle.startup_s, MAX_STARTUP_S) + pod.owner.min_ready_s for pod in ready), default=0),
         stop_s=max((pod.lifecycle.terminates_after_s for pod in ready), default=0.0),
         eviction_s=max(
-            (eviction_delay_s(each, NODE_FAILURE_TAINTS[1], admitted=True) for each in tolerations), default=0
+            (eviction_delay_s(each, NODE_FAILURE_TAINTS[1], admitted=admitted) for each in tolerations), default=0
         ),
     )
 

@@ -3,22 +3,31 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from itertools import groupby
 
+import msgspec
 from msgspec.structs import replace
 
 from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource, OnKind
 from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.kube.node_matching import matches_node_affinity, tolerates
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import PodSpec
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.unstructured import mappings, text
 from evenkeel.sources import helm
 from evenkeel.sources.declared import rendering
 from evenkeel.sources.declared.declaration import Declaration
 from evenkeel.sources.formats.helm_chart import declared_release
-from evenkeel.sources.model import Document, Manifest, SourceError
+from evenkeel.sources.model import Document, Manifest, Rendered, SourceError
+from evenkeel.sources.parts import Part, assemble
 from evenkeel.sources.reconcile import is_installer
 
 DEFAULT_NAMESPACE = "default"
+_CONTAINER_FIELDS = ("containers", "initContainers")
+_PLACEMENT_FIELDS = ("nodeName", "nodeSelector", "affinity", "tolerations")
 
 
 @dataclass(frozen=True)
@@ -58,6 +67,43 @@ class Installation:
     prerequisites: Sequence[Step]
     steps: Sequence[Step]
     namespaces: Sequence[str]
+
+    @property
+    def documents(self) -> list[Document]:
+        """All that is installed, with the prerequisites."""
+        return [document for step in (*self.prerequisites, *self.steps) for document in step.documents]
+
+    def snapshot(self) -> Snapshot:
+        """Return the objects as they are rendered for kind."""
+        repository = self.declaration.repository
+        copies = [Document(dict(document.content), document.location) for document in self.documents]
+        rendered = Rendered(documents=helm.in_namespace(copies, DEFAULT_NAMESPACE))
+        return assemble("", [Part(repository, repository.root, rendered)]).snapshot
+
+    def nodes_by_image(self, nodes: Sequence[Node]) -> dict[str, set[str]]:
+        """Return the names of the nodes on which a pod with each image may ever be scheduled."""
+        found: dict[str, set[str]] = {}
+        for document in self.documents:
+            for key, container, parent in _with_image(document.content):
+                # A custom resource has its tolerations beside the image, if anywhere.
+                spec = parent if key in _CONTAINER_FIELDS else {"tolerations": container.get("tolerations")}
+                found.setdefault(container["image"], set()).update(_eligible_nodes(spec, nodes))
+        return found
+
+
+def _eligible_nodes(manifest: Manifest, nodes: Sequence[Node]) -> list[str]:
+    """If no node fits the pod's spec yet, a hook or a prerequisite may still label one of the workers."""
+    spec = PodSpec()
+    with suppress(msgspec.ValidationError):  # the API server will say what is wrong
+        spec = msgspec.convert({key: manifest[key] for key in _PLACEMENT_FIELDS if manifest.get(key)}, PodSpec)
+
+    def fits(node: Node) -> bool:
+        if spec.node_name:
+            return node.name == spec.node_name
+        lasting = (taint for taint in node.spec.taints or () if not taint.key.startswith("node.kubernetes.io/"))
+        return matches_node_affinity(node, spec) and all(tolerates(spec.tolerations, taint) for taint in lasting)
+
+    return [node.name for node in nodes if fits(node)] or [node.name for node in nodes if not node.control_plane]
 
 
 def plan(declaration: Declaration, name: str, in_scope: Callable[[str], bool] = lambda _: True) -> Installation:
@@ -148,19 +194,21 @@ def _default_policy(container: Manifest) -> str:
 
 def containers(value: Manifest) -> Iterator[Manifest]:
     """Yield the mappings within an object that name an image."""
-    return (each for _, each in _with_image(value))
+    return (container for _, container, _ in _with_image(value))
 
 
 def pod_containers(value: Manifest) -> Iterator[Manifest]:
     """Yield those of `containers` that are in a pod's spec. The others have the schema of their custom resource."""
-    return (each for key, each in _with_image(value) if key in ("containers", "initContainers"))
+    return (container for key, container, _ in _with_image(value) if key in _CONTAINER_FIELDS)
 
 
-def _with_image(value: Manifest, key: str = "") -> Iterator[tuple[str, Manifest]]:
+def _with_image(
+    value: Manifest, key: str = "", parent: Manifest | None = None
+) -> Iterator[tuple[str, Manifest, Manifest]]:
     if text(value, "kind") in ("ConfigMap", "Secret", "CustomResourceDefinition"):
         return
     if isinstance(value.get("image"), str):
-        yield key, value
+        yield key, value, parent or {}
     for name, child in value.items():
         for each in [child] if isinstance(child, dict) else mappings(child):
-            yield from _with_image(each, name)
+            yield from _with_image(each, name, value)

@@ -9,6 +9,7 @@ import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cache
+from ipaddress import ip_network
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
@@ -119,8 +120,8 @@ def ingress_rule(namespace: str) -> dict[str, Any]:
     return {"from": [{"namespaceSelector": namespaces, "podSelector": {"matchLabels": LABELS}}]}
 
 
-def remedy(found: Iterable[Obstacle], namespace: str) -> list[dict[str, Any]]:
-    """Return the NetworkPolicies that admit the probe pods of `namespace`.
+def remedy(found: Iterable[Obstacle], ingress: Mapping[str, Any]) -> list[dict[str, Any]]:
+    """Return the NetworkPolicies that let the probe pods out, and admit them by the rule `ingress`.
 
     They select only pods that are isolated already, because any other pod would lose the rest of its clients.
     """
@@ -130,7 +131,7 @@ def remedy(found: Iterable[Obstacle], namespace: str) -> list[dict[str, Any]]:
             name = f"{NAME}-{policy.name}"
             selector = msgspec.to_builtins(policy.spec.pod_selector) or {}
             spec = {"podSelector": {key: value for key, value in selector.items() if value}}
-            rules = [ingress_rule(namespace)]
+            rules = [ingress]
         else:
             name = NAME
             spec = {"podSelector": {"matchLabels": LABELS}}
@@ -144,11 +145,24 @@ def remedy(found: Iterable[Obstacle], namespace: str) -> list[dict[str, Any]]:
     return list(manifests.values())
 
 
+def exemptions(policies: Iterable[NetworkPolicy], addresses: Iterable[str]) -> list[dict[str, Any]]:
+    """Return the NetworkPolicies that exempt all probe pods, and these IP addresses, from `policies`."""
+    directions: tuple[Direction, ...] = ("Ingress", "Egress")
+    found = [
+        Obstacle("", direction, policy)
+        for policy in policies
+        for direction in directions
+        if direction in policy.spec.directions
+    ]
+    hosts = [{"ipBlock": {"cidr": str(ip_network(address))}} for address in addresses]
+    return remedy(found, {"from": [{"namespaceSelector": {}, "podSelector": {"matchLabels": LABELS}}, *hosts]})
+
+
 def advice(found: Sequence[Obstacle], namespace: str) -> str:
     """Return the sentences that name the obstacles and their remedy. That is JSON, which survives line wrapping."""
     policies = join_truncated(sorted({f"{obstacle.policy.namespace}/{obstacle.policy.name}" for obstacle in found}))
     servers = join_truncated(sorted({obstacle.server for obstacle in found}))
-    manifest = json.dumps({"apiVersion": "v1", "kind": "List", "items": remedy(found, namespace)})
+    manifest = json.dumps({"apiVersion": "v1", "kind": "List", "items": remedy(found, ingress_rule(namespace))})
     return (
         f"NetworkPolicy {policies} keeps the probe pods from {servers}. "
         f"To admit them, give this to `kubectl apply -f -`: {manifest}"

@@ -129,6 +129,16 @@ def _service(context: ExperimentContext, key: str) -> Service | None:
     return services[name]
 
 
+def check_definitions(key: str, probes: Collection[Probe], service: Service) -> None:
+    """Raise `ProbeError` if a probe of the Service `key` has no port, or a secret that can't be read."""
+    for number, probe in enumerate(probes, 1):
+        try:
+            service_port(probe, service)
+            _request(probe, key, "", key)
+        except ValueError as error:
+            raise ProbeError(f"probe {number} of {key} in the policy: {error}") from error
+
+
 def require_service(key: str, names: Collection[str]) -> None:
     """Raise `ProbeError` unless `key`, which is NAMESPACE/NAME, is among the `names` of that namespace's Services."""
     namespace, _, name = key.partition("/")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
@@ -69,12 +69,12 @@ class Clients:
         return self.run.times.rollback_finished if self.run.tests_control_plane else -NEVER
 
 
-def observe(run: ExperimentRun, clients: Clients) -> None:
+def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] | None = None) -> None:
     """Leave the fault in place until everything that can recover has recovered, or the observation times out.
 
     The time limits count from the end of the injection, whose duration depends on the method of node access. The
     observation ends early if the prober ends, if access to the API is lost, or if probes keep failing for
-    `respond_within_s` after the cluster has recovered.
+    `respond_within_s` after the cluster has recovered. Until it has, `meanwhile` is called at each poll.
 
     Raises:
         GuardError: The watchdog is gone.
@@ -85,7 +85,7 @@ def observe(run: ExperimentRun, clients: Clients) -> None:
     cluster_recovered = NEVER
     elapsed = -NEVER
     while elapsed < max_s and not run.is_invalidated:
-        elapsed = run.clock.now() - run.times.injection_finished
+        elapsed = run.clock.now() - run.times.injection_finished + run.times.skipped_s
         run.active_session.guard.check()
         run.monitor.check()
         if clients.have_ended() or access.is_lost(run.context):
@@ -101,6 +101,8 @@ def observe(run: ExperimentRun, clients: Clients) -> None:
                 break
         elif elapsed > _recovery_deadline_s(run.experiment, cluster_recovered):
             break
+        elif meanwhile is not None and not is_recovered:
+            meanwhile()
         time.sleep(POLL_S)
     refresh_evidence(run)
 

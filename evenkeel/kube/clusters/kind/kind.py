@@ -5,14 +5,17 @@ from __future__ import annotations
 import fcntl
 import os
 import shutil
-from collections.abc import Collection, Iterator, Sequence
-from contextlib import contextmanager
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from functools import cached_property
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import NamedTemporaryFile, TemporaryDirectory, mkdtemp
 
 import yaml
 
+from evenkeel.base.confidentiality import private_files, redact
+from evenkeel.base.wording import join_truncated
 from evenkeel.kube.clusters import addons
 from evenkeel.kube.clusters.cluster import (
     Cluster,
@@ -22,6 +25,7 @@ from evenkeel.kube.clusters.cluster import (
     local_api_probe_interval_s,
 )
 from evenkeel.kube.clusters.kind import prometheus
+from evenkeel.kube.clusters.kind.size import CONFIGURATION, Size
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.clusters.nodes import engine, program
 from evenkeel.kube.clusters.provider import ProgressCallback, ProviderUnavailableError
@@ -31,8 +35,9 @@ CONTEXT_PREFIX = "kind-"  # of every context that kind writes
 CLUSTER_NAME = "evenkeel"  # the name of the disposable cluster that Evenkeel creates
 CONTEXT = f"{CONTEXT_PREFIX}{CLUSTER_NAME}"
 READY_TIMEOUT_S = 300.0
+LOGS_TIMEOUT_S = 120.0
+LOGS_FOLDER = "kind-logs"
 COMMAND_TIMEOUT_S = 3600.0  # includes pulling images over a slow network
-CONFIGURATION = Path(__file__).with_name("cluster.yaml")
 DEPLOYMENTS = {"metrics-server": ("kube-system", "metrics-server"), "reference": ("reference", "web")}  # by add-on
 # Evict pods from a dead node after 30 s instead of the default five minutes.
 TOLERATIONS = [
@@ -102,15 +107,18 @@ def provision(timings: str, keep: bool, progress: ProgressCallback) -> Iterator[
         progress(f"using a kind cluster that is there ({', '.join(existing)})")
         yield "default"
         return
-    with _created(keep, progress, tuple(DEPLOYMENTS)):
+    with _created(keep, progress, tuple(DEPLOYMENTS), Size(), None):
         yield "default"
 
 
 @contextmanager
-def new_cluster(keep: bool, progress: ProgressCallback) -> Iterator[KindCluster]:
+def new_cluster(
+    keep: bool, progress: ProgressCallback, size: Size, run_directory: Path | None
+) -> Iterator[KindCluster]:
     """Create a cluster without an application, and delete it afterwards. An existing one is never used.
 
     Meanwhile, $KUBECONFIG names a file with only this cluster, so that no test or program reaches another by accident.
+    If it does not start, its logs are kept in `run_directory`.
 
     Raises:
         ProviderUnavailableError, ClusterError: As for `require_creatable`, or the cluster cannot be created.
@@ -119,7 +127,7 @@ def new_cluster(keep: bool, progress: ProgressCallback) -> Iterator[KindCluster]
     with TemporaryDirectory(prefix="evenkeel-kind-") as directory:
         os.environ["KUBECONFIG"] = f"{directory}/kubeconfig"
         try:
-            with _created(keep, progress, ["metrics-server"]) as cluster:
+            with _created(keep, progress, ["metrics-server"], size, run_directory) as cluster:
                 try:
                     yield cluster
                 finally:
@@ -149,31 +157,70 @@ def require_creatable() -> None:
         )
 
 
-def load_local_images(cluster: Cluster, images: Collection[str], progress: ProgressCallback) -> list[str]:
-    """Copy those of the images that this machine has to the nodes, and return them. Raises `ClusterError`."""
+def load_local_images(
+    cluster: Cluster, nodes_by_image: Mapping[str, Collection[str]], progress: ProgressCallback
+) -> list[str]:
+    """Copy those of the images that this machine has to their nodes, and return them. Raises `ClusterError`."""
     container_engine = _engine_of(cluster)
-    tagged = (image for image in sorted(images) if "@" not in image)  # an archive does not keep the digest
-    local = list(filter(container_engine.has_image, tagged))
-    for image in local:
-        progress(f"loading the local image {image}")
+    archives = defaultdict(list)
+    for name, needing in sorted(nodes_by_image.items()):
+        if "@" not in name and (image := container_engine.image(name)):  # an archive does not keep the digest
+            archives[image.platform, ",".join(sorted(needing))].append(name)
+    for (platform, nodes), names in archives.items():
+        progress(f"loading {join_truncated(names)} from this machine")
         with TemporaryDirectory() as directory:
-            archive = f"{directory}/image.tar"
-            container_engine.run("save", f"--output={archive}", image, timeout_s=COMMAND_TIMEOUT_S)
-            _kind("load", "image-archive", "--name", CLUSTER_NAME, archive)
-    return local
+            archive = f"{directory}/images.tar"
+            container_engine.save(names, platform, archive, COMMAND_TIMEOUT_S)
+            try:
+                _kind("load", "image-archive", "--name", CLUSTER_NAME, "--nodes", nodes, archive)
+            except ClusterError as error:
+                raise ClusterError(
+                    f"the nodes can't import {join_truncated(names)} ({error}); check the free disk space, "
+                    "and that a Docker with the containerd image store has version 28 or later"
+                ) from error
+    return sorted(name for names in archives.values() for name in names)
 
 
 @contextmanager
-def _created(keep: bool, progress: ProgressCallback, addon_names: Sequence[str]) -> Iterator[KindCluster]:
+def _created(
+    keep: bool, progress: ProgressCallback, addon_names: Sequence[str], size: Size, run_directory: Path | None
+) -> Iterator[KindCluster]:
     with _as_only_creator():
-        cluster = _create_cluster(progress, addon_names)
+        require_creatable()
+        try:
+            with _keeping_logs(run_directory) as output:
+                cluster = _create_cluster(progress, addon_names, size, output)
+        except BaseException:
+            _leave_cluster(keep, progress)
+            raise
     try:
         yield cluster
     finally:
-        if keep:
-            progress(f"the cluster keeps running; remove it with `kind delete cluster --name {CLUSTER_NAME}`")
-        else:
-            _delete_cluster(progress)
+        _leave_cluster(keep, progress)
+
+
+@contextmanager
+def _keeping_logs(run_directory: Path | None) -> Iterator[Path]:
+    """Yield a file for kind's output. After a `ClusterError`, keep it with the nodes' logs, and say where."""
+    with TemporaryDirectory() as unredacted:
+        try:
+            yield Path(unredacted, "create-cluster.log")
+        except ClusterError as error:
+            with suppress(ClusterError):
+                program.run(["kind", "export", "logs", "--name", CLUSTER_NAME, unredacted], LOGS_TIMEOUT_S)
+            logs = Path(run_directory or mkdtemp(prefix="evenkeel-"), LOGS_FOLDER)
+            for file in filter(Path.is_file, Path(unredacted).rglob("*")):
+                kept = logs / file.relative_to(unredacted)
+                private_files.make_directory(kept.parent)
+                private_files.write(kept, redact.message(file.read_text(errors="replace")).encode())
+            raise ClusterError(f"the cluster did not start: {error}; see the logs in {logs}") from error
+
+
+def _leave_cluster(keep: bool, progress: ProgressCallback) -> None:
+    if keep:
+        progress(f"the cluster is kept; remove it with `kind delete cluster --name {CLUSTER_NAME}`")
+    else:
+        _delete_cluster(progress)
 
 
 @contextmanager
@@ -200,30 +247,32 @@ def _kind_contexts() -> list[str]:
         return []
 
 
-def _create_cluster(progress: ProgressCallback, addon_names: Sequence[str]) -> KindCluster:
-    """Create three control-plane nodes and three workers in three zones, with the add-ons and Prometheus."""
-    require_creatable()
-    progress("creating a kind cluster of 3 control-plane nodes and 3 workers")
-    try:
-        _kind(
-            "create",
-            "cluster",
-            "--name",
-            CLUSTER_NAME,
-            "--config",
-            str(CONFIGURATION),
-            "--wait",
-            f"{READY_TIMEOUT_S:.0f}s",
-        )
-        cluster = find(None, CONTEXT)
-        progress("starting Prometheus and the add-ons")
-        _start_prometheus(cluster)
-        install(cluster, addon_names)
-        _spread_dns(cluster)
-    except BaseException:
-        _delete_cluster(progress)
-        raise
+def _create_cluster(progress: ProgressCallback, addon_names: Sequence[str], size: Size, output: Path) -> KindCluster:
+    """Create the nodes, with the add-ons and Prometheus."""
+    progress(f"creating a kind cluster of {size}")
+    _create_nodes(size, output)
+    cluster = find(None, CONTEXT)
+    progress("starting Prometheus and the add-ons")
+    _start_prometheus(cluster)
+    install(cluster, addon_names)
+    _spread_dns(cluster)
     return cluster
+
+
+def _create_nodes(size: Size, output: Path) -> None:
+    command = ["kind", "create", "cluster"]
+    # Otherwise kind deletes nodes that fail, and their logs. A script that stands in for kind may lack the option.
+    if "--retain" in program.run([*command, "--help"], READY_TIMEOUT_S).stdout:
+        command.append("--retain")
+    with NamedTemporaryFile("w", suffix=".yaml") as configuration:
+        configuration.write(size.configuration())
+        configuration.flush()
+        command += ["--name", CLUSTER_NAME, "--config", configuration.name, "--wait", f"{READY_TIMEOUT_S:.0f}s"]
+        result = program.run(command, COMMAND_TIMEOUT_S)
+    output.write_text(printed := result.stdout + result.stderr)
+    if result.returncode:
+        errors = (line.removeprefix("ERROR: ") for line in printed.splitlines() if line.startswith("ERROR: "))
+        raise ClusterError(program.last_line(next(errors, printed)))  # kubeadm's stack trace follows kind's error
 
 
 def sample_manifests(names: Sequence[str] = tuple(DEPLOYMENTS)) -> str:

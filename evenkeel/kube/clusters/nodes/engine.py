@@ -41,6 +41,19 @@ class Container(msgspec.Struct, rename="pascal"):
         return {network.address for network in self.network_settings.networks.values() if network.address}
 
 
+class Image(msgspec.Struct, rename="pascal"):
+    """One image, as `inspect` shows it. Its `size` is in bytes."""
+
+    size: int = 0
+    os: str = ""
+    architecture: str = ""
+
+    @property
+    def platform(self) -> str:
+        """Its platform, such as linux/amd64."""
+        return f"{self.os}/{self.architecture}"
+
+
 @dataclass(frozen=True)
 class Engine:
     """A container engine's command-line client. Containers have the same names as their nodes."""
@@ -65,10 +78,24 @@ class Engine:
         containers = msgspec.json.decode(self.run("inspect", *names), type=list[Container])
         return {container.name.removeprefix("/"): container for container in containers}
 
-    def has_image(self, image: str) -> bool:
-        """Return whether the engine has an image of this name, which may come from an untrusted manifest."""
-        command = [self.program, "image", "inspect", "--", image]
-        return image.isprintable() and not program.run(command, COMMAND_TIMEOUT_S).returncode
+    def image(self, name: str) -> Image | None:
+        """Return the engine's image of this name, which may come from an untrusted manifest, if it has one."""
+        if not name.isprintable():
+            return None
+        result = program.run([self.program, "image", "inspect", "--", name], COMMAND_TIMEOUT_S)
+        return None if result.returncode else msgspec.json.decode(result.stdout, type=list[Image])[0]
+
+    def save(self, images: Sequence[str], platform: str, archive: str, timeout_s: float) -> None:
+        """Write images of one platform to an archive, in which they share their layers. Raises `ClusterError`.
+
+        Unless it is given the platform, Docker's containerd store also lists those that it has not pulled, and a node
+        can't import that. Docker before version 28 and Podman lack the option.
+
+        Source: kind's issue 3795.
+        """
+        arguments = [f"--output={archive}", *(["--multi-image-archive"] if self.program == "podman" else []), *images]
+        if program.run([self.program, "save", f"--platform={platform}", *arguments], timeout_s).returncode:
+            self.run("save", *arguments, timeout_s=timeout_s)
 
     def published_url(self, container: str, port: int) -> str | None:
         """Return the HTTP URL on loopback at which a container's TCP port is published, or None if there is none."""

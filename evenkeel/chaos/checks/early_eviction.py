@@ -1,0 +1,36 @@
+"""Keeps a node failure whose pods were evicted early from looking milder than it is."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.impact import NEGLIGIBLE_OUTAGE_S
+from evenkeel.chaos.checks.history import History
+from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target, parse_timestamp
+
+CHECK_NAME = "early-eviction"
+
+
+def checks(history: History) -> list[Check]:
+    """Return a note for the report, if a part of the wait was skipped."""
+    skipped_s = history.times.skipped_s
+    message = f"the pods were evicted {skipped_s:.0f} s early; the limits of the later steps count those seconds"
+    return [Check(name=CHECK_NAME, verdict=PASS, message=message, affects_verdict=False)] if skipped_s else []
+
+
+def allow_for(history: History, target: Target) -> Target:
+    """Return the target with its outage as a lower bound, if the early replacements may have ended that."""
+    if not history.times.skipped_s or target.kind.startswith("api-"):
+        return target
+    evicted, lifted = map(history.clock.to_unix_time, (history.times.evicted_early, history.times.rollback_started))
+    failed_s = sum(
+        window.duration_s
+        for window in target.outage_windows
+        if evicted < parse_timestamp(window.end) and parse_timestamp(window.start) < lifted
+    )
+    if failed_s <= NEGLIGIBLE_OUTAGE_S:
+        return target
+    if target.verdict == PASS:
+        reason = f"it failed after an early eviction, and might have for {history.times.skipped_s:.0f} s more"
+        target = replace(target, verdict=UNKNOWN, reason=reason)
+    return replace(target, cut_short=True)

@@ -1,0 +1,160 @@
+"""What is known about `evenkeel run --environment` before it has a cluster. None of the user's code runs here."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path
+
+import typer
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile, on_kind
+from evenkeel.base.result.matrix import Cell, Effect, Scenario
+from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.probes import user_probes
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.prove import estimation, experiments
+from evenkeel.chaos.prove.model import Plan, Service, hits_nodes
+from evenkeel.chaos.prove.planner import Constraints, make_plan
+from evenkeel.chaos.prove.scope import Scope
+from evenkeel.cli import custom_suites, prove_text
+from evenkeel.cli.output import wrap_to_terminal
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.kind import kind, machine
+from evenkeel.kube.clusters.kind.size import Size
+from evenkeel.kube.clusters.nodes import engine
+from evenkeel.kube.objects import networking
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.workloads import all_workloads
+from evenkeel.model.scheduling.pods import PodInfo
+from evenkeel.report.plan import untested_lines
+from evenkeel.sources.declared.installation import Installation
+
+SOME_NODE = "(chosen in the run)"
+FROM_MANIFESTS = (
+    "This plan is from the manifests. The run adds the calls that it observes, and repeats a fault that shows a "
+    "weakness. Creating the cluster and installing take further time."
+)
+
+
+@dataclass(frozen=True)
+class Preview:
+    """A run of the environment `name`, with the user's tests in `suites`."""
+
+    name: str
+    installation: Installation
+    policy: Profile
+    size: Size
+    suites: Sequence[Path]
+
+    def check(self, *, verbose: bool) -> list[str]:
+        """Check the input and this machine. Return the warnings and, if `verbose`, also what is in order.
+
+        Raises:
+            ValueError, OSError, LimitError: The policy or a directory of tests can't be used.
+            ProviderUnavailableError, ClusterError: This machine can't run the cluster.
+        """
+        self._check_policy()
+        for folder in self.suites:
+            custom_suites.check_without_importing(folder)
+        kind.require_creatable()
+        images = {
+            image for step in (*self.installation.prerequisites, *self.installation.steps) for image in step.images
+        }
+        resources = machine.resources(engine.installed()[0], self.size, images, self._requested_memory_bytes())
+        if lacking := [str(resource) for resource in resources if resource.is_lacking]:
+            raise ClusterError(f"this machine can't run {self.size}. {'. '.join(lacking)}")
+        lines = [f"This machine's {resource}." for resource in resources if verbose or not resource.is_ample]
+        if untestable := ", ".join(scenario.label for scenario in self.size.untestable):
+            lines.append(f"The run can't pass, because its cluster is too small for these scenarios: {untestable}.")
+        return lines
+
+    def show(self, scope: Scope, seconds: float) -> int:
+        """Print what a run with `seconds` for its faults would test, and return the exit code."""
+        plan = self.plan(scope, seconds)
+        lines = [f"A run creates a kind cluster of {self.size}.", *prove_text.fault_lines(plan, scope.name, "")]
+        lines += [FROM_MANIFESTS, *self._further_tests()]
+        omissions = [*untested_lines(plan.untested), *self._omissions()]
+        lines += ["", "Not tested:", *(f"  {line}" for line in omissions)] if omissions else []
+        lines += (
+            []
+            if plan.faults
+            else [f"Exit code {EXIT_NOTHING_EVALUATED}: the manifests show nothing that a fault could test."]
+        )
+        typer.echo(wrap_to_terminal("\n".join(lines), hanging=3))
+        return 0 if plan.faults else EXIT_NOTHING_EVALUATED
+
+    def plan(self, scope: Scope, seconds: float) -> Plan:
+        """Return the plan of `prove` for the manifests. It names no nodes, because there are none yet."""
+        settings = Settings(cluster=on_kind.KIND, environment=self.name)
+        try:
+            application = estimation.of_snapshot(self._snapshot, self._profile, settings, scope).application
+        except runner.UsageError:  # there is no service
+            return Plan([], [])
+        services = {name: _as_on_kind(service) for name, service in application.services.items()}
+        application = dataclasses.replace(application, services=services, zones={SOME_NODE: SOME_NODE})
+        constraints = Constraints(seconds=seconds, unavailable=dict(scope.untestable.items()), due=scope.required)
+        return make_plan(application, scope.subjects(application), constraints)
+
+    @cached_property
+    def _snapshot(self) -> Snapshot:
+        return self.installation.snapshot()
+
+    @cached_property
+    def _profile(self) -> Profile:
+        return on_kind.adapt(self.policy)
+
+    @cached_property
+    def _services(self) -> dict[str, networking.Service]:
+        return {"/".join(service.key): service for service in self._snapshot.list_objects(networking.Service)}
+
+    def _check_policy(self) -> None:
+        profile = self._profile
+        for key, probes in profile.probes.items():
+            if key in self._services:
+                user_probes.check_definitions(key, probes, self._services[key])
+        for file in (*(journey.partition("::")[0] for journey in profile.journeys), profile.traffic.locustfile):
+            if file and not Path(file).exists():
+                raise ValueError(f"the policy names {file}, but there is no such file; correct its path")
+
+    def _requested_memory_bytes(self) -> int:
+        return sum(
+            workload.effective_replicas * PodInfo("", {}, workload.spec).requests.get("memory", 0)
+            for workload in all_workloads(self._snapshot)
+        )
+
+    def _further_tests(self) -> Iterator[str]:
+        for workload in all_workloads(self._snapshot):
+            if workload.autoscaler is not None and workload.namespace in self.installation.namespaces:
+                yield f"Before the faults, a load test drives the autoscaler of {workload.reference}."
+        if self.suites:
+            yield f"After the faults, your tests in {join_truncated(list(map(str, self.suites)))} run."
+
+    def _omissions(self) -> Iterator[str]:
+        for step in (*self.installation.prerequisites, *self.installation.steps):
+            yield from (f"{gap.name}: {gap.reason}" for gap in step.gaps)
+        if jobs := [document.name for document in self.installation.documents if document.kind == "CronJob"]:
+            yield f"the CronJobs {join_truncated(jobs)}"
+        if absent := sorted(self._profile.probes.keys() - self._services.keys()):
+            yield f"the probes of {join_truncated(absent)}: the manifests have no such Service"
+        if ignored := on_kind.ignored(self.policy):
+            yield f"{', '.join(ignored)}: in the policy, they refer to real systems"
+
+
+def _as_on_kind(service: Service) -> Service:
+    """Manifests are estimated for their worst placement, and without a control plane. A new cluster spreads pods."""
+
+    def placed(cell: Cell) -> Cell:
+        effect = Effect.OK if cell.possible or cell.chain else cell.effect
+        return replace(cell, effect=effect, worst_case_target="", by_target=None)
+
+    _, fault = runner.find_experiment(*experiments.FAULTS[Scenario.CONTROL_PLANE])
+    cells = {cell.scenario: placed(cell) if hits_nodes(cell.scenario) else cell for cell in service.row.cells}
+    cells[Scenario.CONTROL_PLANE] = Cell(scenario=Scenario.CONTROL_PLANE, effect=Effect.OK, fault=fault.id)
+    row = replace(service.row, cells=list(cells.values()))
+    return dataclasses.replace(service, row=row, nodes=frozenset([SOME_NODE] if service.nodes else []))
