@@ -7,7 +7,7 @@ import re
 import subprocess  # noqa: TID251 - Helm runs beside the watch, and needs the cluster
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 
 from evenkeel.base import progress
@@ -15,7 +15,7 @@ from evenkeel.base.inputs import programs
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
 from evenkeel.kube.clusters.cluster import Cluster
-from evenkeel.kube.clusters.kind import startup
+from evenkeel.kube.clusters.kind import prerequisites, startup
 from evenkeel.kube.clusters.kind.kind import kubectl
 from evenkeel.kube.clusters.kind.startup import Cause, Obstacle
 from evenkeel.kube.rest import Rest, RestError
@@ -53,16 +53,21 @@ class Installer:
             ClusterError: The cluster does not respond.
             SourceError: Helm is not installed.
         """
-        prerequisites, steps = self.installation.prerequisites, self.installation.steps
+        with prerequisites.on_their_node(self._rest) if self.installation.needs_prerequisite_node else nullcontext():
+            obstacles = [found for step in self.installation.prerequisites for found in self._start([step])]
+        obstacles += self._start(self.installation.steps)
+        return [*self._watch.obstacles(), *obstacles]
+
+    def _start(self, steps: Sequence[Step]) -> list[Obstacle]:
         obstacles = []
-        for step in (*prerequisites, *steps):
+        for step in steps:
             progress.report(f"installing {step.name}")
             for obstacle in self._install(step):
                 obstacles.append(obstacle)
                 self.announce(obstacle)
-            if step in prerequisites or step.has_webhook or step is steps[-1]:
+            if step.has_webhook or step is steps[-1]:
                 self._wait()
-        return [*self._watch.obstacles(), *obstacles]
+        return obstacles
 
     def _install(self, step: Step) -> Iterator[Obstacle]:
         yield from (Obstacle(gap.name, Cause.NOT_RENDERED, gap.reason) for gap in step.gaps)

@@ -32,6 +32,7 @@ def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespace
     rows = [*rows, *_daemon_rows(cluster.backends, namespaces, {row.name for row in rows})]
     backends = {name: backend for backend in cluster.backends if not backend.subset_of for name in _names(backend)}
     nodes = [] if cluster.unknown_nodes else list(cluster.state.nodes.values())
+    nodes = [node for node in nodes if not node.node.is_for_prerequisites]
     # The pods may all land on one node. Those of kind, which share a machine, each report all of its CPUs.
     cpus = [
         quantity((node.node.status.allocatable or {}).get("cpu", 1)) for node in nodes if not node.node.control_plane

@@ -168,7 +168,7 @@ def require_surviving_nodes(cluster_state: ClusterState, lost: Iterable[str], le
     gone = set(lost)
     refusals: list[Refusal] = []
     for role in {node.control_plane for node in cluster_state.nodes if node.name in gone}:
-        peers = [node for node in cluster_state.nodes if node.control_plane == role]
+        peers = [node for node in cluster_state.nodes if node.control_plane == role and not node.is_for_prerequisites]
         remaining = sum(node.ready and node.name not in gone for node in peers)
         if remaining < least:
             object_ = f"{'control-plane' if role else 'worker'} nodes ({len(peers)})"

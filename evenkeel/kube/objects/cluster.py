@@ -50,6 +50,7 @@ class NodeStatus(Status):
     capacity: dict[str, str | int | float] | None = None
 
 
+PREREQUISITE_LABEL = "evenkeel.dev/prerequisite"  # on kind, of the prerequisites' pods and of their node
 CONTROL_PLANE_LABELS = ("node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master")
 ZONE_LABELS = ("topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone")
 
@@ -70,6 +71,11 @@ class Node(Object):
     def control_plane(self) -> bool:
         """Whether the node has a control-plane role label."""
         return any(label in self.labels for label in CONTROL_PLANE_LABELS)
+
+    @property
+    def is_for_prerequisites(self) -> bool:
+        """Whether it runs only stand-ins for what a real cluster has elsewhere. No plan disrupts such a node."""
+        return PREREQUISITE_LABEL in self.labels
 
     @property
     def schedulable(self) -> bool:

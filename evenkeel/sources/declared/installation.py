@@ -59,6 +59,11 @@ class Installation:
     steps: Sequence[Step]
     namespaces: Sequence[str]
 
+    @property
+    def needs_prerequisite_node(self) -> bool:
+        """Whether the prerequisites have pods, which get a node of their own."""
+        return any(step.images for step in self.prerequisites)
+
 
 def plan(declaration: Declaration, name: str, in_scope: Callable[[str], bool] = lambda _: True) -> Installation:
     """Render an environment with its settings for kind. A namespace that is not `in_scope` is only installed.
