@@ -63,6 +63,7 @@ class Request:
     values: Mapping[str, Any]
     seconds: float
     custom_suites: Sequence[Path]
+    only_suites: bool = False
     keep: bool
     show_all: bool
     run_dir: Path | None
@@ -123,7 +124,8 @@ class _EnvironmentRun:
         run = self.writer.run
         run.cluster = model.Cluster(name=kind.CONTEXT, provider="kind", environment=self.name, declared=True)
         run.profile, run.strict, run.matrix = audit.profile, audit.strict, audit.matrix
-        self._add(audit, "the audit", audit.summary.exit_code or 0)
+        if not self.request.only_suites:
+            self._add(audit, "the audit", audit.summary.exit_code or 0)
         self.writer.mark_as_latest()
         if ignored := on_kind.ignored(self.policy):
             self._note(f"Not used on kind, because they refer to real systems: {', '.join(ignored)}.")
@@ -174,8 +176,9 @@ class _EnvironmentRun:
         values |= {"controls": "", "since": ""}  # they are for the audit and the report
         if values["app"] == options.REFERENCE_APP:
             values["app"] = running[0]
-        self._drive_autoscalers(values)  # first, because the requests of the faults may scale a service up
-        self._prove(settings, scope)
+        if not self.request.only_suites:
+            self._drive_autoscalers(values)  # first, because the requests of the faults may scale a service up
+            self._prove(settings, scope)
         if self.request.custom_suites:
             progress.report("running your tests")
             self._run_suites("your tests", values, (), self.request.custom_suites)

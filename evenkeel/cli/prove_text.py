@@ -63,6 +63,7 @@ def plan_text(plan: Plan, dry_runs: Sequence[runner.Plan], name: str, prefix: st
         lines.append(f"Accepted outages: {', '.join(accepted)}.")
     if any(fault.hits_nodes for fault in plan.faults):
         lines.append("Faults on nodes and zones also hit the pods of other namespaces.")
+        lines.append("Each chooses its node again when it starts, because earlier faults move pods.")
     if plan.faults and not accepted:
         lines.append("No fault takes the last Ready pod of a service.")
     lines += sorted({f"Risk to data: {overlap}." for dry_run in dry_runs for overlap in dry_run.overlaps})

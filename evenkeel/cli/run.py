@@ -41,6 +41,9 @@ def run(
     owners: options.Owners = None,
     complete: Annotated[bool, options.suite_option("complete")] = False,
     custom_suites: options.Suites = None,
+    only_suites: Annotated[
+        bool, typer.Option("--only-suites", help="With --environment, install it and run only the tests of --suites.")
+    ] = False,
     timings: Annotated[str, options.suite_option("timings")] = "fast",
     keep: Annotated[bool, typer.Option("--keep", help="Keep the cluster running if this command started it.")] = False,
     show_all: options.ShowAll = False,
@@ -70,6 +73,8 @@ def run(
     cluster_args = options.to_arguments(
         kubeconfig=kubeconfig, context=context, namespace=namespace, owner=owners, complete=complete
     )
+    if only_suites and not (reader.environment and custom_suites):
+        exit_with_error("--only-suites needs --environment NAME, and the tests as --suites PATH")
     if reader.environment:
         from evenkeel.cli import environment_run
 
@@ -79,6 +84,7 @@ def run(
             values=suite_values,
             seconds=to_seconds(time_limit or NAMESPACE_TIME, "--time"),
             custom_suites=custom_suites or (),
+            only_suites=only_suites,
             keep=keep,
             show_all=show_all,
             run_dir=run_dir,

@@ -67,7 +67,8 @@ def run_suites(
 def conftest_options(folders: Sequence[str]) -> list[str]:
     """Return the pytest options that limit conftest files to `folders`, the absolute paths of custom suites."""
     if folders:
-        return [f"--confcutdir={os.path.commonpath(folders)}"]
+        common = Path(os.path.commonpath(folders))
+        return [f"--confcutdir={common.parent if common.is_file() else common}"]
     # Otherwise pytest would still scan every directory above the suites, such as site-packages.
     return ["--noconftest", f"--confcutdir={suites.SUITES_DIR}"]
 

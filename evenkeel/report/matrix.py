@@ -49,8 +49,15 @@ def footnote(rows: Iterable[Row]) -> str:
     return "ok*: its pods serve, but cluster DNS may be down, so name lookups would fail." if marked else ""
 
 
+def _brief_failures(cell: Cell) -> int:
+    """Return how many requests a weakness has failed in a cell that has no outage."""
+    return cell.measured.failed if cell.measured is not None and cell.effect is Effect.OK else 0
+
+
 def format_effect(cell: Cell) -> str:
     """Format a cell's effect without its duration."""
+    if failed := _brief_failures(cell):
+        return f"{failed} failed"
     if cell.dns_out:
         return "ok*"
     doubt = "?" if cell.possible else ""
@@ -73,6 +80,8 @@ def css_classes(cell: Cell) -> str:
 
 def describe_cell(cell: Cell) -> str:
     """Describe the impact on the service, as a sentence without a subject."""
+    if failed := _brief_failures(cell):
+        return f"has no outage if {cell.scenario.traits.condition}, but {wording.count(failed, 'request')} failed"
     if cell.dns_out:
         return f"serves if {cell.scenario.traits.condition}, but cluster DNS may be down then"
     if cell.blocked:

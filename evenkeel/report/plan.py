@@ -15,6 +15,7 @@ _ACTIONS: Mapping[Scenario | Stage, str] = {
     Stage.SLOW: "delay the calls of {} under twice the load",
     Stage.GONE: "let a pod of {} vanish",
     Stage.AWAY_AT_START: "start the callers of {} without it",
+    Stage.RESTARTED: "restart the prerequisite {}",
     Scenario.POD: "kill one pod of {}",
     Scenario.ROLLOUT: "roll out {}",
     Scenario.NODE: "cut the power of node {}",
@@ -64,7 +65,7 @@ _WEAKNESSES = {
         "Look the name up, and connect, on first use instead of at the start.",
     ),
     WeaknessKind.RESTARTS: (
-        "Coupled restart: containers of {service} restart when {dependency} is slow or silent.",
+        "Coupled restart: containers of {service} restart when {dependency} is slow or unavailable.",
         "Retry the call instead of exiting.",
     ),
     WeaknessKind.HIDDEN_DEPENDENCY: (

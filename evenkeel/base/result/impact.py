@@ -28,6 +28,7 @@ class Impact:
     share: float = 0.0
     cut_short: bool = False  # requests still failed at the rollback, so `seconds` is a lower bound
     requests: int = 0  # how many were sent during `seconds`
+    failed: int = 0  # how many failed because of a weakness, even if that was too brief for an outage
 
     @property
     def severity(self) -> tuple[int, float]:
@@ -36,7 +37,7 @@ class Impact:
 
     def __str__(self) -> str:
         if self.effect is Effect.OK:
-            return "ok"
+            return f"{self.failed} failed" if self.failed else "ok"
         state = "OUT" if self.effect is Effect.OUT else f"{self.share:.0%} fail"
         length = f"at least {int(self.seconds)}" if self.cut_short else f"{self.seconds:.0f}"
         return f"{state} {length} s"

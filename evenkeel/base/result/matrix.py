@@ -266,6 +266,7 @@ class Measured(Struct, kw_only=True, frozen=True, omit_defaults=True):
     experiment: Annotated[int, Meta(ge=0, description="the index in `experiments`")]
     over_limit: Annotated[bool, Meta(description="true: it exceeds the limit by more than its error bar")]
     cut_short: Annotated[bool, Meta(description="true: the cell's `seconds` is a lower bound")] = False
+    failed: Annotated[int, Meta(ge=0, description="the requests that failed because of a weakness")] = 0
     estimate: Cell
 
 

@@ -156,6 +156,7 @@ def _replaced(row: Row, estimate: Cell, measurement: Measurement) -> Cell:
             experiment=measurement.experiment_number - 1,
             over_limit=measurement.over_limit,
             cut_short=impact.cut_short,
+            failed=impact.failed,
             estimate=estimate,
         ),
     )
@@ -172,7 +173,9 @@ def _could_hide_worse_case(estimate: Cell, measurement: Measurement, *, pods_mov
     elif pods_moved or estimate.by_target is None:  # the second worst target is not known
         uncovered = [estimate]
     else:
-        others = [target for target in estimate.by_target if target != measurement.target]
+        # Replicas are alike, so a measurement that fits its estimate stands for each target with the same one.
+        covered = None if measurement.refuted or estimate.chain else estimate.by_target.get(measurement.target)
+        others = [name for name, case in estimate.by_target.items() if name != measurement.target and case != covered]
         uncovered = [estimate_for_target(estimate, target) for target in others]
     return any(_is_worse(case, measurement) for case in uncovered)
 
@@ -311,6 +314,7 @@ def _shows_harm(experiment: Experiment, target: Target, row: Row, cell: Cell) ->
 def _worst_impact(targets: Sequence[Target], experiment: Experiment) -> Impact:
     """Return the worst impact on the targets. An outage that missed its objective is never negligible."""
     worst = max((measure_impact(target, experiment) for target in targets), key=lambda candidate: candidate.severity)
+    worst = replace(worst, failed=sum(target.failed for target in targets if target.shows_weakness))
     missed_s = [target.affected_s for target in targets if target.verdict is Verdict.FAIL]
     return replace(worst, effect=Effect.OUT, seconds=max(missed_s)) if missed_s and worst.effect is Effect.OK else worst
 

@@ -324,6 +324,7 @@ class Target(Struct, kw_only=True, frozen=True):
     functional: Annotated[
         bool, Meta(description="true: the application really served it; false: it shows only reachability")
     ] = False
+    shows_weakness: Annotated[bool, Meta(description="true: it shows a weakness, even if within its limit")] = False
     by_default: Annotated[bool, Meta(description="true: it is no real request that the user defined")] = False
     budget_s: Annotated[float | None, Meta(description="longest outage allowed; null: observed, not evaluated")] = None
     verdict: Verdict

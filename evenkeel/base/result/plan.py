@@ -19,6 +19,7 @@ class Stage(StrEnum):
     SLOW = "slow"
     GONE = "gone"  # a pod disappears without closing its connections, and its replacement has another address
     AWAY_AT_START = "away-at-start"  # its Service has no endpoint while a pod of the caller starts
+    RESTARTED = "restarted"  # in the place of `gone` for a prerequisite on kind: its container restarts in its pod
 
 
 class Subject(Struct, frozen=True, omit_defaults=True):

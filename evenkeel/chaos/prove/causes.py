@@ -39,7 +39,7 @@ def diagnose(trial: Trial, application: Application) -> list[Sighting]:
     """Return the weaknesses that a fault has shown in the services that it disturbed, each once."""
     found: list[Sighting] = []
     for target in trial.fault.targets:
-        if trial.fault.kind in (Stage.SILENT, Stage.SLOW, Stage.AWAY_AT_START):
+        if trial.fault.kind in (Stage.SILENT, Stage.SLOW, Stage.AWAY_AT_START, Stage.RESTARTED):
             for subject in trial.fault.subjects_of(target):
                 found += _Caller(trial, application, subject, application.call(subject)).sightings()
         else:
@@ -272,7 +272,7 @@ def _mostly(calls: Sequence[Call], fits: Callable[[Call], bool]) -> bool:
 
 @dataclass(frozen=True)
 class _Caller(_View):
-    """A service whose dependency was slow, silent or away."""
+    """A service whose dependency was slow, silent, away or restarted."""
 
     call: model.Call
 
@@ -283,7 +283,8 @@ class _Caller(_View):
         if self.trial.fault.kind is Stage.AWAY_AT_START:
             yield from self._of_start()
             return
-        yield from self._lost_work(call.caller)
+        if self.trial.fault.kind is not Stage.RESTARTED:  # a stand-in may lose what the real system would keep
+            yield from self._lost_work(call.caller)
         of_pods = list(self._of_pods())
         yield from (replace(each, hold_s=hold_beyond_s(self._onset_s(each.weakness.kind))) for each in of_pods)
         if self.trial.fault.kind is Stage.SILENT:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection
 from dataclasses import dataclass
 
 from evenkeel.base.result.matrix import Cell, Row
@@ -22,6 +22,7 @@ class CellOutcome:
     cell: Cell
     result: Result
     measurement: Measurement | None
+    has_tested_cause: bool = False  # the estimate is due to a dependency that has its own place in the plan
 
     @property
     def doubt(self) -> str:
@@ -30,7 +31,11 @@ class CellOutcome:
         if measurement is None:
             return "it was not hit, or not measured throughout the fault"
         if is_node_or_zone(measurement.target) and not is_worst_case(cell, measurement.target):
-            return f"{measurement.target} is not its worst case"
+            if not cell.chain:
+                return f"{measurement.target} is not its worst case"
+            if cell.fails and not self.has_tested_cause:
+                return f"its worst case is the loss of {cell.chain[-1]}; test that service too"
+            cell = measurement.estimate
         has_own_fault = bool(cell.chain) and cell.scenario.traits.hits_one_workload  # that on its dependency
         is_open = measurement.agreement is Agreement.INCONCLUSIVE and not measurement.over_limit
         return measurement.reason if is_open and cell.fails and not has_own_fault else ""
@@ -56,10 +61,17 @@ class CellOutcome:
         )
 
 
-def compare(rows: Iterable[Row], planned: Collection[Subject], result: Result) -> list[CellOutcome]:
+def compare(rows: Collection[Row], planned: Collection[Subject], result: Result) -> list[CellOutcome]:
     """Return the outcomes of the `planned` cells, and of any other that exceeded its limit or refutes its estimate."""
+    names = {row.name for row in rows}
     outcomes = [
-        CellOutcome(Subject(row.name, cell.scenario), cell, result, worst_measurement(row, cell, [result]))
+        CellOutcome(
+            Subject(row.name, cell.scenario),
+            cell,
+            result,
+            worst_measurement(row, cell, [result]),
+            has_tested_cause=not names.isdisjoint(cell.chain[-1:]),
+        )
         for row in rows
         for cell in row.cells
     ]

@@ -19,13 +19,17 @@ MIN_BYSTANDER_FAILURES = 5
 
 
 def members(trial: Trial, application: Application) -> list[Requests]:
-    """Return the requests that the fault should not affect. Those to the cluster's DNS have no service."""
+    """Return the requests that the fault should not affect. Those to the cluster's DNS have no service.
+
+    A fault on nodes has none. It also hits DNS and the pods of other namespaces, which any service may need.
+    """
+    if trial.fault.hits_nodes:
+        return []
     affected = application.affected(trial.fault)
-    for name in application.services.keys() - affected if not trial.fault.hits_nodes else ():
+    for name in application.services.keys() - affected:
         if _was_redeployed(trial, name):
             affected |= application.callers_of(name)
-    probed = [each for each in trial.requests if not each.is_users and each.service not in affected]
-    return [each for each in probed if each.service or not trial.fault.hits_nodes]
+    return [each for each in trial.requests if not each.is_users and each.service not in affected]
 
 
 def _was_redeployed(trial: Trial, service: str) -> bool:
@@ -60,12 +64,12 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
         for each in reversed(members(trial, application))
         if each.service and len(trial.failures(each)) >= MIN_BYSTANDER_FAILURES
     }
-    for service, requests in failed.items() if not fault.hits_nodes else ():
+    for service, requests in failed.items():
         if not (application.needs(service, with_soft=True) - {service}).isdisjoint(failed):
             continue
         evidence = causes.summary(requests, trial.failures(requests), trial.calls(requests))
         for target in fault.targets:
-            [origin] = application.origins(fault, target)
+            [origin] = [target] if target in application.prerequisites else application.origins(fault, target)
             workload = application.services[service].row.workloads[0]
             yield Sighting(
                 weakness=Weakness(WeaknessKind.HIDDEN_DEPENDENCY, service, origin, evidence, workload),

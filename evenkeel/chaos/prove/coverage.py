@@ -69,7 +69,7 @@ def omission(
     reasons += [
         f"{name} lost accepted work, and this fault can't show where"
         for name, each in trial.work.items()
-        if each.lost and (trial.fault.hits_nodes or subject.stage is Stage.AWAY_AT_START)
+        if each.lost and (trial.fault.hits_nodes or subject.stage in (Stage.AWAY_AT_START, Stage.RESTARTED))
     ]
     reasons += [f"the work of {name} was done only after a restart of {cure}" for name, cure in trial.resumed.items()]
     is_probed = application.services[subject.service].app.service and not application.is_unmeasured(subject.service)

@@ -22,6 +22,8 @@ NODE_RETURN_S = 30.0
 """The assumed time from powering a node on until it is Ready and its pods report their status."""
 RESPOND_WITHIN_S = 25.0
 """How long a service may keep failing in a cluster that is healthy again, before it counts as not recovering."""
+LONG_BASELINE_S = 20.0
+"""How long requests must succeed undisturbed, so that a few failures are not taken for noise."""
 MIN_OBSERVATION_S = 10.0
 MAX_NODE_OBSERVATION_S = 460.0  # as in the faults that cut the power of a worker or a zone
 MAX_CONTROL_PLANE_OBSERVATION_S = 90.0
@@ -72,7 +74,7 @@ def withdrawal_s(application: Application, services: Collection[str]) -> float:
 
 def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
     """Return the services that are known not to recover from the fault."""
-    if fault.kind is Stage.SILENT:
+    if fault.kind in (Stage.SILENT, Stage.RESTARTED):
         return {subject.service for subject in fault.subjects if application.call(subject).breaks_caller}
     if fault.kind in (Stage.SLOW, Stage.AWAY_AT_START):
         return set()
@@ -102,6 +104,8 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
     if fault.kind is Stage.AWAY_AT_START:
         patches_s = withdrawal_s(application, application.called_services(fault)) + 2.0 * len(fault.targets)
         return max(_away_s(application, subject) for subject in fault.subjects), patches_s
+    if fault.kind is Stage.RESTARTED:
+        return MIN_OBSERVATION_S + application.prerequisites[fault.targets[0]].start_s, 0.0
     outages_s = _outages_s(application, fault)
     outage_s = max((seconds for seconds in outages_s if seconds is not None), default=0.0)
     hit = [application.services[name] for target in fault.targets for name in application.origins(fault, target)]

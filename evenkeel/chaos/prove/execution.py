@@ -30,7 +30,7 @@ from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove import control_group, durations, experiments, services
-from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S, WATCH_S
+from evenkeel.chaos.prove.durations import LONG_BASELINE_S, RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.fault_history import has_lasting_damage
 from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
@@ -41,9 +41,9 @@ from evenkeel.chaos.result import checked
 from evenkeel.kube.clusters.cluster import ClusterError
 
 BASELINE_TIMEOUT_S = 20.0
-LONG_BASELINE_S = 20.0
 POLL_S = 0.2
 PAUSE_POLL_S = 0.5
+NOT_BACK = "the prerequisite was not Ready again after its restart; run with --keep, and read its logs"
 UNFINISHED = "the rollout did not finish in time; see why its new pods are not Ready"
 
 
@@ -196,6 +196,9 @@ class Executor:
                 block.wait_for_recovery()
                 if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or block.clients.has_limits):
                     block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
+                if fault.kind is Stage.RESTARTED and not block.run.recovered:
+                    block.run.problems.append(NOT_BACK)
+                    block.run.cut_short = True  # its callers are not to blame
                 if fault.kind in (Scenario.ROLLOUT, Scenario.DRAIN):
                     self.pause_before_rollback(block, application, fault)
         return blocks, unused

@@ -42,6 +42,7 @@ FAULTS: Mapping[Kind, tuple[str, str]] = {
     Stage.SILENT: ("dependency-block", RESET_TARGET),
     Stage.SLOW: ("dependency-delay", ""),
     Stage.GONE: ("pod-cut-off", DELETED_TARGET),
+    Stage.RESTARTED: ("container-kill", ""),
     Stage.AWAY_AT_START: ("pod-kill", GRACEFUL_DELETE_TARGET),
 }
 """The name and the target of the fault of each kind. That of the last is within a patch of the Service."""
@@ -81,6 +82,13 @@ def prepare(
         return [Prepared(experiment, replace(settings, app=(), edges=edges), fault)]
     if planned.kind is Stage.GONE:
         return [Prepared(experiment, replace(settings, app=(apps[name],)), fault) for name in planned.targets]
+    if planned.kind is Stage.RESTARTED:
+        awaited = (
+            application.prerequisites[planned.targets[0]].app,
+            *(apps[subject.service] for subject in planned.subjects),
+        )
+        experiment = replace(experiment, observe_s=(experiment.observe_s[0], experiment.healthy_within_s))
+        return [Prepared(experiment, replace(settings, app=awaited), fault)]
     if planned.kind is Stage.AWAY_AT_START:
         callers = tuple(apps[each.service] for each in planned.subjects)
         restart = replace(experiment, observe_s=(0, planned.recovery_s))
@@ -142,7 +150,7 @@ def _timed(experiment: Experiment, planned: PlannedFault, settings: Settings, re
     shortest_s, longest_s = experiment.observe_s
     wanted_s = max(OBSERVATION_FACTOR * planned.recovery_s, limit_s + durations.MIN_OBSERVATION_S, RESPOND_WITHIN_S)
     available_s = remaining_s - (planned.seconds - planned.recovery_s)
-    wanted_s = min(longest_s, wanted_s) if planned.hits_nodes else max(longest_s, wanted_s)  # pods may start slowly
+    wanted_s = min(longest_s, wanted_s) if planned.cuts_power else max(longest_s, wanted_s)  # pods may start slowly
     observe_s = max(shortest_s, min(wanted_s, available_s))
     outage_s = min(longest_s, max(OBSERVATION_FACTOR * planned.outage_s, limit_s + durations.MIN_OBSERVATION_S))
     return replace(

@@ -12,6 +12,7 @@ from msgspec import Struct, structs
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.model import RECOVERY_CHECK
+from evenkeel.base.result.plan import Stage
 from evenkeel.chaos.checks.history import History, SavedCalls
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.outage_limit import with_new_limits
@@ -23,6 +24,9 @@ from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.trial import STEADY_S, Sighting, Trial
 from evenkeel.chaos.result import Check, Result, Target
+
+CALLER_KIND = "caller"
+"""The kind of the requests during the restart of a prerequisite. Unlike `app`, it fills no cell."""
 
 
 class SavedTrial(Struct, frozen=True):
@@ -117,6 +121,7 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
     period = outages.Period(
         start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
     )
+    kind = CALLER_KIND if trial.fault.kind is Stage.RESTARTED else "app"
     results = []
     for each in trial.requests:
         is_shown = each.is_stateless or each.is_users or trial.failures(each)
@@ -133,6 +138,6 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
         if each.target is not None:
             fields = {field: getattr(each.target, field) for field in ("application", "probe")}
             fields |= {"functional": each.is_real, "by_default": not each.target.functional}
-            target = structs.replace(target, kind="app", service=each.service, **fields)
+            target = structs.replace(target, kind=kind, service=each.service, **fields)
         results.append(target)
     return results

@@ -22,8 +22,9 @@ from evenkeel.chaos.checks.verdict import excused
 from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, services, strengths
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
+from evenkeel.chaos.prove.repetition import is_repeated_by_rollback
 from evenkeel.chaos.prove.trial import Sighting, Trial
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict
 from evenkeel.report.plan import describe_weakness
 
 MAX_ATTEMPTS = 3  # faults that have a subject's target as their only one
@@ -151,6 +152,10 @@ class Findings:
         sightings = [*causes.diagnose(trial, application), *control_group.bystanders(trial, application)]
         sightings += limits.exceeded(application, trial, outcomes, sightings)
         sightings = [self._with_acceptance(application, each) for each in sightings]
+        sightings = [
+            dataclasses.replace(seen, is_repeated=is_repeated_by_rollback(application, trial, seen))
+            for seen in sightings
+        ]
         if result.interference and sightings:
             self._repeat_undisturbed(fault, shown, excused(result.interference).reason)
             return
@@ -190,7 +195,7 @@ class Findings:
                 known.experiments.extend(sighting.weakness.experiments)
                 for scenario, seconds in sighting.weakness.outages.items():
                     known.outages[scenario] = max(seconds, known.outages.get(scenario, 0.0))
-            elif sighting.is_predicted and not sighting.rivals:
+            elif (sighting.is_predicted or sighting.is_repeated) and not sighting.rivals:
                 self._confirm(application, sighting)
             elif sighting.weakness.accepted_by:
                 self._confirm(application, sighting)  # if it did not repeat, a known weakness would end in a doubt
@@ -290,11 +295,13 @@ class Findings:
     def _skip_pointless(self, application: Application, trial: Trial, subject: Subject) -> None:
         """Leave out the stages that can show nothing, given what is known by now."""
         if subject.stage is Stage.SILENT and trial.fault.target_of(subject) in trial.unused:
-            for stage in (Stage.SLOW,) if application.call(subject).to_pods else (Stage.SLOW, Stage.GONE):
+            unused = application.call(subject)
+            for stage in (Stage.SLOW,) if unused.to_pods else (Stage.SLOW, application.loss_stage(unused)):
                 other = replace(subject, stage=stage)
                 self.unmeasured[other] = Untested(other, Omission.UNSUPPORTED, coverage.UNUSED)
         for call in self.with_lessons(application).calls:
-            if call.breaks_caller and self.pending([gone := call.subject(Stage.GONE)]) and gone not in self.suspected:
+            gone = call.subject(application.loss_stage(call))
+            if call.breaks_caller and self.pending([gone]) and gone not in self.suspected:
                 reason = "it does not even recover from an orderly loss; fix that first"
                 self.unmeasured[gone] = Untested(gone, Omission.UNSUPPORTED, reason)
 
@@ -370,10 +377,19 @@ def _is_same(first: Weakness, second: Weakness) -> bool:
     return first.key == second.key or (is_symptom_of_other and first.service == second.service)
 
 
+def _shows_any(target: Target, sightings: Collection[Sighting]) -> bool:
+    """A sighting names one client, but the service's other clients fail for the same reason."""
+    clients = [sighting.requests for sighting in sightings if sighting.requests is not None]
+    called = {client.service for client in clients if client.service}
+    return any(client.name == target.name for client in clients) or (target.failed > 0 and target.service in called)
+
+
 def _with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Sighting]) -> Conclusion:
     """Record which failures of a fault its trial explains."""
     if not shown.record.proven and len(trial.unused) == len(trial.fault.targets):
         return shown.with_facts(not_applicable=coverage.UNUSED)
     lasts = any(each.weakness.kind in _UNHEALTHY or each.lasts for each in sightings)
+    targets = [replace(target, shows_weakness=_shows_any(target, sightings)) for target in shown.measured.targets]
+    shown = replace(shown, measured=replace(shown.measured, targets=targets))
     was_rolled_back = shown.measured.healed is not None
     return shown.with_facts(has_explained_outages=bool(sightings), has_explained_health=lasts and was_rolled_back)

@@ -26,6 +26,8 @@ def group(
     if hits_nodes(kind):
         return _cover(kind, options)
     by_target = _by_target(options)
+    if kind is Stage.RESTARTED:
+        return [PlannedFault(kind, (target,), tuple(subjects)) for target, subjects in by_target.items()]
     is_on_calls = kind in (Stage.SILENT, Stage.SLOW)
     targets, independent = (_of_calls if is_on_calls else _of_services)(application, kind, by_target)
     size = MAX_TARGETS if is_on_calls else application.max_starts

@@ -38,6 +38,7 @@ class Service:
     digest: str = ""  # as in the file of measured dependencies
     labels: Mapping[str, str] = field(default_factory=dict)  # of its workload
     reads_secrets: bool = False
+    has_data_volume: bool = False  # so that its files can outlast a container
     probes_s: frozenset[float] = frozenset()  # until each of its readiness and liveness probes has failed
     start_s: float = 0.0
     stop_s: float = 0.0
@@ -129,6 +130,7 @@ class Application:
 
     services: Mapping[str, Service]
     calls: Sequence[Call] = ()
+    prerequisites: Mapping[str, Service] = field(default_factory=dict)  # by each of their Services; not under test
     zones: Mapping[str, str] = field(default_factory=dict)  # by node; empty for a node without a zone
     control_planes: frozenset[str] = frozenset()
     detection_s: float = 0.0  # until a failed node is marked unreachable
@@ -144,7 +146,16 @@ class Application:
         rows = [service.row for service in self.services.values()]
         own = [Subject(row.name, scenario) for row in rows for scenario in (Scenario.POD, Scenario.ROLLOUT)]
         cells = [Subject(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault]
-        return list(dict.fromkeys([*(call.subject(stage) for call in self.calls for stage in Stage), *own, *cells]))
+        stages = [
+            call.subject(stage)
+            for call in self.calls
+            for stage in (Stage.SILENT, Stage.SLOW, self.loss_stage(call), Stage.AWAY_AT_START)
+        ]
+        return list(dict.fromkeys([*stages, *own, *cells]))
+
+    def loss_stage(self, call: Call) -> Stage:
+        """Return how the dependency loses a process. A new pod of a prerequisite could not return to its node."""
+        return Stage.RESTARTED if call.dependency in self.prerequisites else Stage.GONE
 
     def is_unmeasured(self, service: str) -> bool:
         """Return whether a service is known to have no working requests of its own."""
@@ -205,7 +216,12 @@ class Application:
         return (set(filter(None, fault.targets)) or set(self.control_planes)) if fault.hits_nodes else set()
 
     def origins(self, fault: PlannedFault, target: str) -> list[str]:
-        """Return the services that one target of a fault disturbs directly. Of a call, that is the caller."""
+        """Return the services that one target of a fault disturbs directly.
+
+        Of a call, that is the caller, and of a prerequisite all of its callers.
+        """
+        if fault.kind is Stage.RESTARTED:
+            return sorted({call.caller for call in self.calls if call.dependency in self.prerequisites[target].aliases})
         if not fault.hits_nodes:
             return [target.partition("=")[0]]
         nodes = self.nodes_of(fault) if target else set()

@@ -35,7 +35,7 @@ from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.prove import estimation, health, peak_load, recording, reproducers
 from evenkeel.chaos.prove.dependency_observation import observe_cluster, unknown_calls
 from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
-from evenkeel.chaos.prove.fault_history import FaultHistory, SavedTrial
+from evenkeel.chaos.prove.fault_history import CALLER_KIND, FaultHistory, SavedTrial
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.late_damage import LAST_WATCH_S, LateDamage
 from evenkeel.chaos.prove.model import Application, Plan, PlannedFault
@@ -388,7 +388,7 @@ class PlanRun:
         omitted = [self.findings.unmeasured[each] for each in fault.subjects if each in self.findings.unmeasured]
         if omitted:
             return f"not tested: {omitted[0].subject}: {omitted[0].reason}"
-        own = (each for each in results[-1].targets if each.kind in ("app", outages.KIND))
+        own = (each for each in results[-1].targets if each.kind in ("app", CALLER_KIND, outages.KIND))
         outage_s = max((each.affected_s for each in own), default=0.0)
         return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
 

@@ -11,6 +11,7 @@ from textwrap import fill, indent
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness
 from evenkeel.base.result.plan import WeaknessKind as Kind
+from evenkeel.base.wording import relative_path
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove import durations, experiments
 from evenkeel.chaos.prove.experiments import possible_aliases
@@ -55,10 +56,19 @@ def pytest_command(settings: Settings, path: str) -> str:
     names = ("cluster", "kubeconfig", "context", "namespace", "profile", "policy")
     options = {name: getattr(settings, name) for name in names}
     given = [f"--{name}={value}" for name, value in options.items() if value and value != getattr(Settings(), name)]
-    if settings.environment:  # many projects have an --environment of their own
-        given.append(f"--evenkeel-environment={settings.environment}")
     consent = ["--allow-disruption", *(["--accept-outage"] if settings.accept_outage else [])]
     return shlex.join(["pytest", "-p", "evenkeel.testing", path, *given, *consent])
+
+
+def _command(settings: Settings, file: str) -> str:
+    """An environment's cluster is deleted after the run, so its test needs a new one."""
+    if not settings.environment:
+        return pytest_command(settings, Path(file).name)
+    path = relative_path(str(Path(settings.run_directory, file)))
+    names = ("cluster", "environment", "profile", "policy")
+    given = [f"--{name}={value}" for name in names if (value := getattr(settings, name))]
+    command = shlex.join(["evenkeel", "run", *given, "--allow-disruption", "--only-suites", f"--suites={path}"])
+    return f"{command}  # and any --set or --values of the run"  # those may be secret
 
 
 def source(application: Application, sighting: Sighting, settings: Settings) -> str:
@@ -70,7 +80,7 @@ def source(application: Application, sighting: Sighting, settings: Settings) -> 
     paragraphs = (describe_weakness(weakness), f"Measured: {weakness.evidence}. {remedy(weakness)}")
     return _TEMPLATE.format(
         description="\n\n".join(fill(_in_docstring(each), WIDTH, break_on_hyphens=False) for each in paragraphs),
-        command=_in_docstring(pytest_command(settings, f"{_name(application, weakness)}.py")),
+        command=_in_docstring(_command(settings, file_name(application, weakness))),
         imports=imports,
         name=_name(application, weakness),
         body=indent(body, "    "),
@@ -141,8 +151,10 @@ def _fault(application: Application, sighting: Sighting, within: list[str]) -> l
         edges = [f"{_app(service)}={end}" for end in possible_aliases(application, subject) or [dependency]]
         hold = f"time.sleep({_hold_s(sighting, service):.0f})"
         return _block(f"{_call('fault', name, edges=edges, target=target)} as fault", [hold, *within])
-    hit = application.services[subject.dependency] if subject.kind is Stage.GONE else service
-    fault = f"{_call('fault', name, app=_app(hit), target=target)} as fault"
+    dependencies = {**application.services, **application.prerequisites}
+    hit = dependencies[subject.dependency] if subject.kind in (Stage.GONE, Stage.RESTARTED) else service
+    apps = f"{_app(hit)},{_app(service)}" if subject.kind is Stage.RESTARTED else _app(hit)
+    fault = f"{_call('fault', name, app=apps, target=target)} as fault"
     if subject.kind is not Stage.AWAY_AT_START:
         return _block(fault, within or [_recovery(subject.kind, hit)])
     called = application.call(subject).service

@@ -29,7 +29,8 @@ MAX_STARTUP_S = 120.0  # a pod that was unready for a moment seems to have taken
 def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespaces: str) -> Application:
     """Return the application, without its calls: `rows` of the matrix, and the DaemonSets of `namespaces`."""
     cluster = build_model(snapshot, profile).cluster
-    rows = [*rows, *_daemon_rows(cluster.backends, namespaces, {row.name for row in rows})]
+    tested = [backend for backend in cluster.backends if not backend.is_prerequisite]
+    rows = [*rows, *_daemon_rows(tested, namespaces, {row.name for row in rows})]
     backends = {name: backend for backend in cluster.backends if not backend.subset_of for name in _names(backend)}
     nodes = [] if cluster.unknown_nodes else list(cluster.state.nodes.values())
     nodes = [node for node in nodes if not node.node.is_for_prerequisites]
@@ -42,6 +43,11 @@ def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespace
         services={
             row.name: _service(row, backends[row.name]) if row.name in backends else Service(row=row, replicas=0)
             for row in rows  # a Service that selects nothing has a row, but no backend
+        },
+        prerequisites={
+            name: _service(Row(name=name, workloads=[workload.reference for workload in backend.workloads]), backend)
+            for name, backend in backends.items()
+            if backend.is_prerequisite and backend.services
         },
         zones={node.name: node.zone for node in nodes},
         control_planes=frozenset(node.name for node in nodes if node.node.control_plane),
@@ -66,6 +72,7 @@ def _service(row: Row, backend: Backend) -> Service:
     tolerations = [pod.info.spec.tolerations for pod in ready]
     containers = [container for pod in ready for container in pod.info.spec.containers or ()]
     probes = [probe for each in containers for probe in (each.readiness_probe, each.liveness_probe) if probe]
+    volumes = [volume for pod in ready for volume in pod.info.spec.volumes or ()]
     return Service(
         row=row,
         aliases=frozenset(_names(backend)),
@@ -78,6 +85,10 @@ def _service(row: Row, backend: Backend) -> Service:
         digest=next((workload_digest(workload.spec) for workload in backend.workloads), ""),
         labels=next((workload.labels for workload in backend.workloads), {}),
         reads_secrets=any(each.kind is Secret for workload in backend.workloads for each in references(workload)),
+        has_data_volume=any(
+            volume.persistent_volume_claim or volume.ephemeral or volume.empty_dir or volume.host_path
+            for volume in volumes
+        ),
         probes_s=frozenset(each.period_seconds * each.failure_threshold + each.timeout_seconds for each in probes),
         start_s=max((min(pod.lifecycle.startup_s, MAX_STARTUP_S) + pod.owner.min_ready_s for pod in ready), default=0),
         stop_s=max((pod.lifecycle.terminates_after_s for pod in ready), default=0.0),

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
-from evenkeel.base.result.measurement import is_worst_case
+from evenkeel.base.result.measurement import estimate_for_target, is_worst_case
 from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.context.application import TEMPLATE_KINDS
-from evenkeel.chaos.prove.model import Application, hits_nodes, own_target
+from evenkeel.chaos.prove.model import Application, Service, hits_nodes, own_target
 
 
 class UnsupportedError(Exception):
@@ -26,6 +26,8 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
         raise UnsupportedError(service.unsupported_reason)
     if subject.kind in (Stage.GONE, Stage.AWAY_AT_START):
         _require_own(application, subject)
+    elif subject.kind is Stage.RESTARTED:
+        _require_restartable(application.prerequisites.get(subject.dependency))
     elif subject.stage and not application.call(subject).reference:
         raise UnsupportedError("no Service selects the dependency, so the calls to it can't be disturbed")
     if subject.scenario is Scenario.ROLLOUT and service.kind not in TEMPLATE_KINDS:
@@ -39,7 +41,18 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
     return _nodes_or_zones(application, service.nodes, cell)
 
 
+def _require_restartable(prerequisite: Service | None) -> None:
+    if prerequisite is None:
+        raise UnsupportedError("the prerequisite has been replaced during the run")
+    if prerequisite.unsupported_reason:
+        raise UnsupportedError(prerequisite.unsupported_reason)
+    if not prerequisite.has_data_volume:
+        raise UnsupportedError("a restart would erase the prerequisite's files; give it a volume, such as an emptyDir")
+
+
 def _require_own(application: Application, subject: Subject) -> None:
+    if subject.dependency in application.prerequisites:
+        raise UnsupportedError("a prerequisite is only made silent and slow, and restarted")
     dependency = application.services.get(subject.dependency)
     if dependency is None:
         raise UnsupportedError("the dependency is outside the namespace, so only the calls to it are disturbed")
@@ -61,8 +74,11 @@ def _nodes_or_zones(application: Application, hosts: frozenset[str], cell: Cell)
         candidates = set(application.control_planes) if cell.scenario is Scenario.CONTROL_PLANE else workers
         own = candidates & hosts
     worst = {name for name in candidates if is_worst_case(cell, f"{kind} {name}")}
-    if cell.effect not in (Effect.OK, Effect.UNKNOWN):
-        chosen = worst
+    if cell.chain and own and not own & worst:  # the worst case would hit only a dependency
+        severities = {name: estimate_for_target(cell, f"{kind} {name}").severity for name in own}
+        chosen = {name for name in own if severities[name] == max(severities.values())}
+    elif cell.effect not in (Effect.OK, Effect.UNKNOWN):
+        chosen = own & worst or worst
     elif cell.scenario is Scenario.CONTROL_PLANE and not own:
         chosen = {"", *candidates}  # the cell claims that the service runs on without any one of them
     else:

@@ -173,6 +173,7 @@ class Sighting:
     is_faint: bool = False  # so few failed that its repetition needs a longer baseline
     rivals: frozenset[str] = frozenset()  # the other targets of the same fault that may be to blame
     is_predicted: bool = False  # the estimate says the same, which takes the place of a repetition
+    is_repeated: bool = False  # the rollback of its rollout has shown it again
     watch_s: float = 0.0  # how long after the cluster's recovery it showed, if later than usual
     hold_s: float = 0.0  # for which a fault on calls must last to show it reliably
     limit_s: float = 0.0

@@ -47,6 +47,8 @@ def _own_urgency(
     order = ORDER.index(subject.kind) if subject.kind in ORDER else len(ORDER)
     if result := results.get(subject):
         return Tier.FAILED_BEFORE if result.verdict is Verdict.FAIL else Tier.TESTED_BEFORE, result.at, order
+    if subject.kind is Stage.RESTARTED:  # last, because no other fault could follow if a stand-in lost its data
+        return Tier.ESTIMATED, "", order + 1
     cell = application.cell(subject)
     is_certain = (
         hits_nodes(subject.kind) and cell is not None and cell.effect is not Effect.UNKNOWN and not cell.possible

@@ -122,9 +122,9 @@ def name_as_row(subject: Service | Workload) -> str:
 def has_row(backend: Backend, profile: Profile) -> bool:
     """Return whether the backend is in scope, and has clients or should have pods.
 
-    DaemonSets without a Service have no row.
+    Prerequisites, and DaemonSets without a Service, have no row.
     """
-    if not profile.in_scope(_subject(backend).namespace):
+    if backend.is_prerequisite or not profile.in_scope(_subject(backend).namespace):
         return False
     if adjustments.is_scaled_from_zero(backend) or adjustments.is_stopped(backend):
         return True

@@ -12,6 +12,7 @@ from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.reasons import Reason, ReasonCode
 from evenkeel.kube.objects.base import CustomResource, OwnerReference
+from evenkeel.kube.objects.cluster import PREREQUISITE_LABEL
 from evenkeel.kube.objects.extension import Webhook
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.policy import PodDisruptionBudget
@@ -176,6 +177,12 @@ class Backend:
     def demand(self) -> float:
         """The number of pods, not rounded, that its load needs. It is 0 if its usage is not known."""
         return sum(owner.load.demand for owner in dict.fromkeys(pod.owner for pod in self.pods) if owner.load)
+
+    @property
+    def is_prerequisite(self) -> bool:
+        """Whether it stands in, on kind, for something that fails neither with the cluster nor in the same way."""
+        is_labelled = all(PREREQUISITE_LABEL in pod.info.labels for pod in self.pods)
+        return is_labelled and any(pod.node is not None and pod.node.node.is_for_prerequisites for pod in self.pods)
 
     @property
     def gets_requests(self) -> bool:

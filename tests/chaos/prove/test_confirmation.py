@@ -480,3 +480,27 @@ def test_a_fault_that_others_have_disturbed_is_repeated(later: tuple[Failing, ..
 def test_a_fault_that_others_always_disturb_blames_nobody() -> None:
     run = Rehearsal(ALONE, ROLLOUT).run(shows(requests(WEB, BLIP)), interference="a release")
     assert (len(run.faults), kinds(run), run.exit_code) == (MAX_ATTEMPTS, ([], []), 5)
+
+
+@pytest.mark.parametrize(
+    ("cuts", "faults"),
+    [
+        pytest.param((5, 30), 1, id="both"),
+        pytest.param((5,), 2, id="only the rollout"),
+        pytest.param((30,), 2, id="only the rollback"),
+        pytest.param((20.25,), 2, id="the rollout's last pod, after the rollback began"),
+        pytest.param((5, 20.25, 30), 2, id="never quiet for long enough to rule out noise"),
+    ],
+)
+def test_a_rollback_that_shows_the_weakness_again_is_the_repetition(cuts: tuple[float, ...], faults: int) -> None:
+    pods = [old_pod(WEB, deleted=at, exited=at + 1, has_readiness_probe=True) for at in (5, 19.9, 30)]
+    run = Rehearsal(ALONE, ROLLOUT).run(shows(requests(WEB, *(refused(at, at + 0.5) for at in cuts)), pods=pods))
+    assert (len(run.faults), kinds(run)) == (faults, ([WeaknessKind.CUT_AT_SHUTDOWN], []))
+    assert [target.shows_weakness for target in run.findings.experiments[0].targets] == [True]
+
+
+def test_an_outage_through_a_dependency_on_the_failed_node_is_no_overload() -> None:
+    node = cell(Scenario.NODE, allowed_s=5)
+    shop = application(service(API, node, nodes="a"), service(WEB, node, nodes="b"), calls=f"{WEB}>cloud/db")
+    run = Rehearsal(shop, Scenario.NODE).run(shows(requests(API), requests(WEB, hanging(0, 15))), time_for=1)
+    assert (run.findings.overloads, kinds(run)) == (0, ([], [WeaknessKind.LIMIT_EXCEEDED]))

@@ -51,11 +51,12 @@ def test_the_node_of_the_worst_case_is_hit_although_another_runs_more_services()
     assert fault.targets == ("c",)
 
 
-def test_a_cell_that_is_due_to_a_dependency_is_tested_on_the_node_of_the_dependency() -> None:
-    web = service("web", outage(Scenario.NODE, {"Node c": 300}, chain=["web", "db"]), nodes="a b")
+def test_a_cell_that_is_due_to_a_dependency_is_tested_on_the_worst_node_of_its_own_pods() -> None:
+    web = service(
+        "web", outage(Scenario.NODE, {"Node a": 5, "Node b": 50, "Node c": 300}, chain=["web", "db"]), nodes="a b"
+    )
     database = service("db", outage(Scenario.NODE, {"Node c": 300}), nodes="c")
-    [fault] = plan(application(web, database), Scenario.NODE).faults
-    assert (fault.targets, len(fault.subjects)) == (("c",), 2)
+    assert targets(plan(application(web, database)), Scenario.NODE) == ["b", "c"]
 
 
 @pytest.mark.parametrize("scenario", [Scenario.POD, Scenario.ROLLOUT])
@@ -68,7 +69,7 @@ def test_every_workload_is_disrupted_itself_and_not_with_its_dependency(scenario
 
 def test_a_dependency_goes_through_every_stage_unless_it_is_outside_the_namespace() -> None:
     made = plan(application(service("web"), service("db"), calls="web>db web>other/db"), *Stage)
-    assert [targets(made, stage) for stage in Stage] == [["web=db", "web=other/db"]] * 2 + [["db"]] * 2
+    assert [targets(made, stage) for stage in Stage] == [["web=db", "web=other/db"]] * 2 + [["db"]] * 2 + [[]]
     assert {each.omission for each in made.untested} == {Omission.UNSUPPORTED}
 
 

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import ast
 import inspect
+import shlex
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
+from typer.testing import CliRunner
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
@@ -16,6 +19,7 @@ from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.prove import causes, experiments, reproducers
 from evenkeel.chaos.prove.model import Kind
 from evenkeel.chaos.prove.trial import Requests, Sighting
+from evenkeel.cli import run
 from evenkeel.testing import Chaos
 from evenkeel.testing.clients import Figures
 from tests.chaos.prove.applications import application, service
@@ -117,3 +121,19 @@ def test_the_test_of_a_limit_passes_once_the_limit_is_met(limit_s: float, failur
     tree = ast.parse(source(WeaknessKind.LIMIT_EXCEEDED, Scenario.POD, requests=requests("web"), limit_s=limit_s))
     [condition] = [ast.unparse(node.test) for node in ast.walk(tree) if isinstance(node, ast.Assert)]
     assert eval(condition, {"client": Figures("web", lambda _: CallHistory.of(calls))}) is passes  # noqa: S307
+
+
+def test_the_command_for_an_environment_creates_a_cluster_and_runs_only_that_test(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    weakness = Weakness(WeaknessKind.CUT_AT_SHUTDOWN, WEB, "", EVIDENCE)
+    sighting = Sighting(weakness=weakness, subject=fault(Scenario.ROLLOUT, WEB).subjects[0], requests=PAGE)
+    settings = Settings(cluster="kind", context="kind-evenkeel", environment="staging", run_directory=str(tmp_path))
+    file = tmp_path / reproducers.file_name(SHOP, weakness)
+    file.parent.mkdir()
+    file.write_text(reproducers.source(SHOP, sighting, settings))
+    command = str(ast.get_docstring(ast.parse(file.read_text()))).splitlines()[-1]
+    monkeypatch.setattr("evenkeel.cli.environment_run.execute", execute := Mock(return_value=0))
+    assert CliRunner().invoke(run.app, shlex.split(command, comments=True)[2:]).exit_code == 0
+    [request] = execute.call_args.args
+    assert (request.only_suites, [path.resolve() for path in request.custom_suites]) == (True, [file])

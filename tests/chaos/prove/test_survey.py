@@ -36,7 +36,7 @@ def test_a_call_to_single_pods_is_tested_as_far_as_it_can_be(dependency: Service
     edges = [Edge("Deployment shop/web", "Deployment shop/db", Strength.HARD, "manifest")]
     made = plan(replace(shop, calls=find_calls(shop.services, written=edges, known=edges, measured=[])), *Stage)
     assert {fault.kind for fault in made.faults} == stages
-    assert {each.subject.stage for each in made.untested} == set(Stage) - stages
+    assert {each.subject.stage for each in made.untested} == set(Stage) - stages - {Stage.RESTARTED}
 
 
 @pytest.mark.parametrize(("probes_s", "hold_s"), [({4}, 14), ({31, 95}, 98), ({31, 300}, 34)])

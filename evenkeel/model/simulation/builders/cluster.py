@@ -133,7 +133,7 @@ def _assemble(snapshot: Snapshot, profile: Profile, state: ClusterState, owners:
         links=link_backends(snapshot, profile, snapshot.derive(build_graph, profile), backends, owners),
         pending_pods=[] if unknown_capacity else list(_pending_pods(pods, state)),
         quotas=_quotas(snapshot, pods),
-        webhooks=list(_webhooks(snapshot, profile, backends)),
+        webhooks=[hook for hook in _webhooks(snapshot, profile, backends) if not hook.backend.is_prerequisite],
         control_plane=components,
         autoscaler=_autoscaler(snapshot, state, backends),
         node_pools=profile.node_pools,

@@ -75,6 +75,8 @@ class _Targets:
         backends = self._by_reference.get(edge.target)
         if not backends:
             return list(self._without_pods(edge))
+        if all(backend.is_prerequisite for backend in backends):
+            return []
         if edge.target.startswith("DaemonSet ") and not edge.external_only:
             return [self._of_workload(backends[0], edge.target, "on the same node", per_node=True)]
         if edge.target.startswith("StatefulSet "):  # its Services for single pods each fail more often than it does
