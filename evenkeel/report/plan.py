@@ -65,7 +65,7 @@ _WEAKNESSES = {
         "Look the name up, and connect, on first use instead of at the start.",
     ),
     WeaknessKind.RESTARTS: (
-        "Coupled restart: containers of {service} restart when {dependency} is slow or unavailable.",
+        "Coupled restart: containers of {service} restart when {dependency} is slow or silent.",
         "Retry the call instead of exiting.",
     ),
     WeaknessKind.HIDDEN_DEPENDENCY: (

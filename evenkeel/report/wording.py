@@ -255,7 +255,10 @@ def _describe_plan(run: Run, plan: PlanResult) -> str:
     tests = f"{count(len(done), 'test')} of {count(len({each.service for each in done}), 'service')}"
     accepted = sum(bool(each.accepted_by) for each in plan.weaknesses)
     to_fix = len(plan.weaknesses) - accepted
-    if not to_fix and run.summary.verdict is Verdict.FAIL:
+    has_only_tests = not (plan.tested or plan.untested) and (
+        run.passed_tests or any(fault.test for fault in run.experiments)
+    )
+    if not to_fix and (has_only_tests or run.summary.verdict is Verdict.FAIL):
         return _describe_verdict(run)
     left_out = len(plan.untested) + len(plan.tested) - len(done)
     doubts = [

@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.base.result.model import Run, State
+from evenkeel.base.result.model import Run, State, Target, Verdict
 from evenkeel.base.result.plan import Omission
 from evenkeel.report import html, junit, markdown, matrix
 from evenkeel.report.terminal import short_text, text
@@ -80,6 +80,14 @@ def test_a_cell_with_a_weakness_is_not_called_allowed() -> None:
     cells = ElementTree.fromstring(junit.render(planned(CUT))).find(".//property[@name='shop/cart']")
     assert cells is not None
     assert "weakness" in cells.attrib["value"]
+
+
+def test_the_requests_that_show_a_weakness_do_not_pass_in_its_fault() -> None:
+    run = planned(CUT)
+    target = Target(name="GET /cart", verdict=Verdict.PASS, budget_s=15, failed=3, shows_weakness=True)
+    run.experiments[0] = replace(run.experiments[0], verdict=Verdict.FAIL, targets=[target])
+    verdict = html.render(run).partition('<th scope="row">GET /cart')[2].partition("</td>")[0]
+    assert ("v-fail" in verdict, "v-pass" in verdict) == (True, False)
 
 
 def test_a_weakness_fails_in_junit_unless_it_is_accepted_or_not_confirmed() -> None:

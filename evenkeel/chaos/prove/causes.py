@@ -283,8 +283,9 @@ class _Caller(_View):
         if self.trial.fault.kind is Stage.AWAY_AT_START:
             yield from self._of_start()
             return
-        if self.trial.fault.kind is not Stage.RESTARTED:  # a stand-in may lose what the real system would keep
-            yield from self._lost_work(call.caller)
+        if self.trial.fault.kind is Stage.RESTARTED:
+            return  # only the recovery counts: a stand-in may lose work that the real system would keep
+        yield from self._lost_work(call.caller)
         of_pods = list(self._of_pods())
         yield from (replace(each, hold_s=hold_beyond_s(self._onset_s(each.weakness.kind))) for each in of_pods)
         if self.trial.fault.kind is Stage.SILENT:

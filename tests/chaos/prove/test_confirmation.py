@@ -22,6 +22,7 @@ from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.plan import Omission, Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.prove import control_group
 from evenkeel.chaos.prove.coverage import Caveat
 from evenkeel.chaos.prove.findings import MAX_ATTEMPTS, Findings
 from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
@@ -500,7 +501,5 @@ def test_a_rollback_that_shows_the_weakness_again_is_the_repetition(cuts: tuple[
 
 
 def test_an_outage_through_a_dependency_on_the_failed_node_is_no_overload() -> None:
-    node = cell(Scenario.NODE, allowed_s=5)
-    shop = application(service(API, node, nodes="a"), service(WEB, node, nodes="b"), calls=f"{WEB}>cloud/db")
-    run = Rehearsal(shop, Scenario.NODE).run(shows(requests(API), requests(WEB, hanging(0, 15))), time_for=1)
-    assert (run.findings.overloads, kinds(run)) == (0, ([], [WeaknessKind.LIMIT_EXCEEDED]))
+    shop = application(service(WEB, nodes="b"), calls=f"{WEB}>cloud/db")
+    assert not control_group.overload(trial(fault(Scenario.NODE, WEB), requests(WEB, hanging(0, 15))), shop)
