@@ -19,7 +19,7 @@ from evenkeel.chaos.clients.probes import user_probes
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove import estimation, experiments
-from evenkeel.chaos.prove.model import Plan, Service, hits_nodes
+from evenkeel.chaos.prove.model import Application, Plan, Service, hits_nodes
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.cli import custom_suites, prove_text
@@ -51,6 +51,7 @@ class Preview:
     policy: Profile
     size: Size
     suites: Sequence[Path]
+    only_suites: bool = False
 
     def check(self, *, verbose: bool) -> list[str]:
         """Check the input and this machine. Return the warnings and, if `verbose`, also what is in order.
@@ -70,14 +71,19 @@ class Preview:
         if lacking := [str(resource) for resource in resources if resource.is_lacking]:
             raise ClusterError(f"this machine can't run {self.size}. {'. '.join(lacking)}")
         lines = [f"This machine's {resource}." for resource in resources if verbose or not resource.is_ample]
-        if untestable := ", ".join(scenario.label for scenario in self.size.untestable):
+        if self.size.untestable and not self.only_suites:
+            untestable = ", ".join(scenario.label for scenario in self.size.untestable)
             lines.append(f"The run can't pass, because its cluster is too small for these scenarios: {untestable}.")
         return lines
 
     def show(self, scope: Scope, seconds: float) -> int:
         """Print what a run with `seconds` for its faults would test, and return the exit code."""
+        typer.echo(wrap_to_terminal(f"A run creates a kind cluster of {self.size}."))
+        if self.only_suites:
+            typer.echo("It runs only your tests.")
+            return 0
         plan = self.plan(scope, seconds)
-        lines = [f"A run creates a kind cluster of {self.size}.", *prove_text.fault_lines(plan, scope.name, "")]
+        lines = prove_text.fault_lines(plan, scope.name, "")
         lines += [FROM_MANIFESTS, *self._further_tests()]
         omissions = [*untested_lines(plan.untested), *self._omissions()]
         lines += ["", "Not tested:", *(f"  {line}" for line in omissions)] if omissions else []
@@ -91,15 +97,24 @@ class Preview:
 
     def plan(self, scope: Scope, seconds: float) -> Plan:
         """Return the plan of `prove` for the manifests. It names no nodes, because there are none yet."""
-        settings = Settings(cluster=on_kind.KIND, environment=self.name)
         try:
-            application = estimation.of_snapshot(self._snapshot, self._profile, settings, scope).application
+            application = self._application(scope)
         except runner.UsageError:  # there is no service
             return Plan([], [])
-        services = {name: _as_on_kind(service) for name, service in application.services.items()}
-        application = dataclasses.replace(application, services=services, zones={SOME_NODE: SOME_NODE})
         constraints = Constraints(seconds=seconds, unavailable=dict(scope.untestable.items()), due=scope.required)
         return make_plan(application, scope.subjects(application), constraints)
+
+    def _application(self, scope: Scope) -> Application:
+        """On the cluster, their node tells the prerequisites from the services. Here, their source does."""
+        workloads = all_workloads(dataclasses.replace(self.installation, steps=()).snapshot())
+        references = {workload.reference for workload in workloads}
+        wider = Scope(namespaces=sorted({*scope.namespaces, *(workload.namespace for workload in workloads)}))
+        settings = Settings(cluster=on_kind.KIND, environment=self.name)
+        whole = estimation.of_snapshot(self._snapshot, self._profile, settings, wider).application
+        prerequisites = {name: service for name, service in whole.services.items() if references.intersection(service.row.workloads)}
+        services = {name: _as_on_kind(service) for name, service in whole.services.items() if name not in prerequisites}
+        calls = [call for call in whole.calls if call.caller in services]
+        return dataclasses.replace(whole, services=services, prerequisites=prerequisites, calls=calls, zones={SOME_NODE: SOME_NODE})
 
     @cached_property
     def _snapshot(self) -> Snapshot:

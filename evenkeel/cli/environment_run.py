@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import shutil
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -76,6 +77,7 @@ class Request:
     custom_suites: Sequence[Path]
     size: Size
     dry_run: bool
+    only_suites: bool = False
     keep: bool
     show_all: bool
     run_dir: Path | None
@@ -86,13 +88,15 @@ def execute(request: Request) -> int:
     with exit_on_error(OSError, LimitError, SourceError, SelectionError, ProfileError):
         policy = profiles.load(on_kind.KIND, policy_file.find_for_cluster(request.values["policy"]))
         name, planned = _plan(request, policy)
-    preview = environment_preview.Preview(name, planned, policy, request.size, request.custom_suites)
+    size = dataclasses.replace(request.size, has_prerequisite_node=planned.needs_prerequisite_node)
+    request = dataclasses.replace(request, size=size)
+    preview = environment_preview.Preview(name, planned, policy, size, request.custom_suites, request.only_suites)
     with exit_on_error(ProviderUnavailableError, ClusterError, OSError, LimitError, ValueError):
         for line in preview.check(verbose=request.dry_run):
             _say(line)
     audit = _audit(request)
     if request.dry_run:
-        return preview.show(_scope(planned, request.size), request.seconds)
+        return preview.show(_scope(planned, size), request.seconds)
     since = Path(request.values["since"]) if request.values["since"] else None
     with exit_on_error(OSError, runs.NoRunError):
         provenance = origin.collect([HERE], request.values["approved_by"])
@@ -145,7 +149,8 @@ class _EnvironmentRun:
         run = self.writer.run
         run.cluster = model.Cluster(name=kind.CONTEXT, provider="kind", environment=self.name, declared=True)
         run.profile, run.strict, run.matrix = audit.profile, audit.strict, audit.matrix
-        self._add(audit, "the audit", audit.summary.exit_code or 0)
+        if not self.request.only_suites:
+            self._add(audit, "the audit", audit.summary.exit_code or 0)
         self.writer.mark_as_latest()
         if ignored := on_kind.ignored(self.policy):
             self._note(f"Not used on kind, because they refer to real systems: {', '.join(ignored)}.")
@@ -178,7 +183,8 @@ class _EnvironmentRun:
         self._obstacles = installer.install()
         if policies := admit_clients(rest):
             self._note(
-                f"Only the audit shows whether NetworkPolicy {join_truncated(policies)} admits your users: Evenkeel's own clients are exempt."
+                f"Only the audit shows whether NetworkPolicy {join_truncated(policies)} admits your users: "
+ "Evenkeel's own clients are exempt."
             )
         self.writer.run.controls.append(environment_results.start_control(self._obstacles))
         if self._obstacles:
@@ -204,8 +210,9 @@ class _EnvironmentRun:
         values |= {"controls": "", "since": ""}  # they are for the audit and the report
         if values["app"] == options.REFERENCE_APP:
             values["app"] = running[0]
-        self._drive_autoscalers(values)  # first, because the requests of the faults may scale a service up
-        self._prove(settings, scope)
+        if not self.request.only_suites:
+            self._drive_autoscalers(values)  # first, because the requests of the faults may scale a service up
+            self._prove(settings, scope)
         if self.request.custom_suites:
             progress.report("running your tests")
             self._run_suites("your tests", values, (), self.request.custom_suites)
@@ -291,7 +298,8 @@ class _EnvironmentRun:
         run = self.writer.run
         code = worst_exit_code(code for code, _ in self._outcomes)
         reasons = "; ".join(reason for each, reason in self._outcomes if each)
-        environment_results.mark_untestable(run, self.request.size.untestable)
+        if not self.request.only_suites:
+            environment_results.mark_untestable(run, self.request.size.untestable)
         self._notes += environment_results.eviction_notes(run)
         environment_results.complete(run, self._obstacles, self._notes, declared)
         if code not in (0, EXIT_FAILED, EXIT_INTERRUPTED) and not run.problems:

@@ -19,7 +19,6 @@ from evenkeel.cli.prove import NAMESPACE_TIME
 from evenkeel.cli.report_paths import run_directory
 from evenkeel.kube import clusters
 from evenkeel.kube.clusters.cluster import ClusterError
-from evenkeel.kube.clusters.kind.size import Size
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
 
 app = typer.Typer()
@@ -42,6 +41,9 @@ def run(
     owners: options.Owners = None,
     complete: Annotated[bool, options.suite_option("complete")] = False,
     custom_suites: options.Suites = None,
+    only_suites: Annotated[
+        bool, typer.Option("--only-suites", help="With --environment, install it and run only the tests of --suites.")
+    ] = False,
     timings: Annotated[str, options.suite_option("timings")] = "fast",
     keep: Annotated[bool, typer.Option("--keep", help="Keep the cluster running if this command started it.")] = False,
     show_all: options.ShowAll = False,
@@ -57,8 +59,8 @@ def run(
     ] = "",
     control_planes: Annotated[
         int, typer.Option(metavar="N", help="With --environment, the control-plane nodes: 1 or 3.")
-    ] = Size.control_planes,
-    workers: Annotated[int, typer.Option(metavar="N", help="With --environment, the workers: 1 to 3.")] = Size.workers,
+    ] = 3,
+    workers: Annotated[int, typer.Option(metavar="N", help="With --environment, the workers: 1 to 3.")] = 3,
     dry_run: Annotated[
         bool,
         typer.Option(
@@ -81,11 +83,14 @@ def run(
     cluster_args = options.to_arguments(
         kubeconfig=kubeconfig, context=context, namespace=namespace, owner=owners, complete=complete
     )
-    with exit_on_error(ValueError):
-        size = Size(control_planes, workers)
+    if only_suites and not (reader.environment and custom_suites):
+        exit_with_error("--only-suites needs --environment NAME, and the tests as --suites PATH")
     if reader.environment:
         from evenkeel.cli import environment_run
+        from evenkeel.kube.clusters.kind.size import Size
 
+        with exit_on_error(ValueError):
+            size = Size(control_planes, workers)
         _check_for_environment(cluster, cluster_args, allowed=suite_values["allow_disruption"] or dry_run)
         request = environment_run.Request(
             reader=reader,
@@ -94,12 +99,13 @@ def run(
             custom_suites=custom_suites or (),
             size=size,
             dry_run=dry_run,
+            only_suites=only_suites,
             keep=keep,
             show_all=show_all,
             run_dir=run_dir,
         )
         raise typer.Exit(environment_run.execute(request))
-    if reader.has_options or time_limit or dry_run or size != Size():
+    if reader.has_options or time_limit or dry_run or (control_planes, workers) != (3, 3):
         exit_with_error("--time, --dry-run, and the options for nodes and for rendering need --environment NAME")
     with exit_on_error(ValueError):
         cluster = clusters.select(cluster, kubeconfig, context, fallback="lab")

@@ -15,6 +15,7 @@ _ACTIONS: Mapping[Scenario | Stage, str] = {
     Stage.SLOW: "delay the calls of {} under twice the load",
     Stage.GONE: "let a pod of {} vanish",
     Stage.AWAY_AT_START: "start the callers of {} without it",
+    Stage.RESTARTED: "restart the prerequisite {}",
     Scenario.POD: "kill one pod of {}",
     Scenario.ROLLOUT: "roll out {}",
     Scenario.NODE: "cut the power of node {}",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -13,7 +14,7 @@ from msgspec.structs import replace
 from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource, OnKind
 from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.node_matching import matches_node_affinity, tolerates
-from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.cluster import PREREQUISITE_LABEL, Node, Taint
 from evenkeel.kube.objects.pod import PodSpec
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.unstructured import mappings, text
@@ -80,15 +81,27 @@ class Installation:
         rendered = Rendered(documents=helm.in_namespace(copies, DEFAULT_NAMESPACE))
         return assemble("", [Part(repository, repository.root, rendered)]).snapshot
 
+    @property
+    def needs_prerequisite_node(self) -> bool:
+        """Whether the prerequisites have pods, which get a node of their own."""
+        return any(step.images for step in self.prerequisites)
+
     def nodes_by_image(self, nodes: Sequence[Node]) -> dict[str, set[str]]:
         """Return the names of the nodes on which a pod with each image may ever be scheduled."""
-        found: dict[str, set[str]] = {}
-        for document in self.documents:
+        found: dict[str, set[str]] = defaultdict(set)
+        elsewhere = [document for step in self.steps for document in step.documents]
+        for step in self.prerequisites:
+            for image in step.images:
+                found[image].update(node.name for node in nodes if node.is_for_prerequisites)
+            # An operator or a webhook may put its own image into the application's pods.
+            is_operator = step.has_webhook or any(document.kind == "CustomResourceDefinition" for document in step.documents)
+            elsewhere += [document for document in step.documents if is_operator or document.kind in ("DaemonSet", "CronJob")]
+        for document in elsewhere:
             for key, container, parent in _with_image(document.content):
                 # A custom resource has its tolerations beside the image, if anywhere.
                 spec = parent if key in _CONTAINER_FIELDS else {"tolerations": container.get("tolerations")}
-                found.setdefault(container["image"], set()).update(_eligible_nodes(spec, nodes))
-        return found
+                found[container["image"]].update(_eligible_nodes(spec, nodes))
+        return dict(found)
 
 
 def _eligible_nodes(manifest: Manifest, nodes: Sequence[Node]) -> list[str]:
@@ -100,7 +113,8 @@ def _eligible_nodes(manifest: Manifest, nodes: Sequence[Node]) -> list[str]:
     def fits(node: Node) -> bool:
         if spec.node_name:
             return node.name == spec.node_name
-        lasting = (taint for taint in node.spec.taints or () if not taint.key.startswith("node.kubernetes.io/"))
+        lasting = [taint for taint in node.spec.taints or () if not taint.key.startswith("node.kubernetes.io/")]
+        lasting += [Taint(key=PREREQUISITE_LABEL, effect="NoSchedule")] if node.is_for_prerequisites else []
         return matches_node_affinity(node, spec) and all(tolerates(spec.tolerations, taint) for taint in lasting)
 
     return [node.name for node in nodes if fits(node)] or [node.name for node in nodes if not node.control_plane]

@@ -9,6 +9,7 @@ import yaml
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.kube.clusters.cluster import CONTROL_PLANE
+from evenkeel.kube.clusters.kind import prerequisites
 
 CONFIGURATION = Path(__file__).with_name("cluster.yaml")
 
@@ -19,6 +20,7 @@ class Size:
 
     control_planes: int = 3
     workers: int = 3
+    has_prerequisite_node: bool = False  # a further worker
 
     def __post_init__(self) -> None:
         if self.control_planes not in (1, 3):  # two members of etcd tolerate no more failures than one
@@ -28,12 +30,13 @@ class Size:
 
     def __str__(self) -> str:
         roles = {"control-plane node": self.control_planes, "worker": self.workers}
-        return " and ".join(f"{number} {role}{'s' * (number > 1)}" for role, number in roles.items())
+        text = " and ".join(f"{number} {role}{'s' * (number > 1)}" for role, number in roles.items())
+        return f"{text}, with one more for the prerequisites" if self.has_prerequisite_node else text
 
     @property
     def nodes(self) -> int:
         """The number of all nodes."""
-        return self.control_planes + self.workers
+        return self.control_planes + self.workers + self.has_prerequisite_node
 
     @property
     def untestable(self) -> dict[Scenario, str]:
@@ -53,4 +56,5 @@ class Size:
         nodes = yaml.safe_load(listed)
         control_planes = [node for node in nodes if node["role"] == CONTROL_PLANE]
         workers = [node for node in nodes if node["role"] != CONTROL_PLANE]
-        return settings + key + yaml.safe_dump(control_planes[: self.control_planes] + workers[: self.workers])
+        further = [prerequisites.NODE] if self.has_prerequisite_node else []
+        return settings + key + yaml.safe_dump(control_planes[: self.control_planes] + workers[: self.workers] + further)
