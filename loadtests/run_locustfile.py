@@ -1,11 +1,11 @@
-"""Runs a locustfile, at a constant number of users or with one of our load shapes, and records every request.
+"""Runs a locustfile, with a given number of users or with one of our load shapes, and records every request.
 
 `evenkeel.chaos.clients.traffic.locustfile` starts this script, with its settings as JSON in $EVENKEEL_LOCUST_CONFIG.
 The records go to an inherited file, one JSON array a line; `evenkeel.chaos.clients.traffic.recording` describes them.
 Of an error only the type and the status are recorded, because its message may quote a URL or a response.
 
-The process kills its group when its standard input is closed. It imports nothing from `loadtests`, because the user's
-repository may have a package of that name.
+Two bytes on its standard input are a new number of users, and the process kills its group when that is closed.
+It imports nothing from `loadtests`, because the user's repository may have a package of that name.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from urllib.parse import urlsplit
 
 STATUS_INTERVAL_S = 0.5
 TICK_S = 0.05
+MAX_RAMP_S = 3.0  # for a change of the number of users
 MAX_DURATION_S = 3600.0  # in case the run that started this process is paused
 MAX_RECORDS = 2_000_000  # more than the longest load test sends at the highest rate
 OPEN_FILES = 10_000  # each request that hangs holds a socket
@@ -40,14 +41,15 @@ class InvalidLocustfileError(Exception):
     """The locustfile can't produce traffic."""
 
 
-def exit_with_parent() -> None:
+def follow_parent(config: dict[str, Any]) -> None:
     """Watch standard input from a native thread, which runs even while the locustfile blocks the event loop."""
     pipe = os.dup(0)
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     read = os.read  # before gevent replaces anything
 
     def watch() -> None:
-        read(pipe, 1)
+        while users := read(pipe, 2):
+            config["users"] = int.from_bytes(users)
         os.killpg(os.getpid(), signal.SIGKILL)
 
     _thread.start_new_thread(watch, ())
@@ -118,15 +120,22 @@ class Recorder:
         environment.events.request.add_listener(self._on_request)
         environment.events.user_error.add_listener(self._on_exception)
 
-    def watch_session(self, session_class: Any) -> None:
+    def watch_session(self, session_class: Any, timeout_s: float) -> None:
         """Keep track of the requests that an HTTP client class has in flight."""
+        from gevent import GreenletExit
+
         send = session_class.request
 
         def request(session: Any, method: Any, url: Any, name: Any = None, *arguments: Any, **options: Any) -> Any:
             label = self._name(method, name or session.request_name or url, url)
-            self._pending[self._current()] = (label, time.monotonic())
+            start = time.monotonic()
+            self._pending[self._current()] = (label, start)
             try:
                 return send(session, method, url, name, *arguments, **options)
+            except GreenletExit:  # its user is stopped, and Locust would never report it
+                if (waited_s := time.monotonic() - start) > timeout_s:
+                    self._write("request", label, start, waited_s, "no response", False, 0)
+                raise
             finally:
                 self._pending.pop(self._current(), None)
 
@@ -212,7 +221,7 @@ def load(config: dict[str, Any]) -> Any:
     arguments = ["--headless", "--users", str(config["users"]), "--spawn-rate", str(config["spawn_rate"])]
     shape = None
     if config["shape"]:
-        [shape] = load_locustfile(config["shape"]["file"])[1]
+        [shape] = load_locustfile(config["shape"]["file"])[1] if config["shape"]["file"] else [None]
         arguments += config["shape"]["arguments"]
     options = get_parser(default_config_files=[]).parse_args([*arguments, "--locustfile", config["locustfile"]])
     hosts = {user_class.host for user_class in user_classes}
@@ -232,8 +241,8 @@ def run(environment: Any, config: dict[str, Any], write: Callable[..., None]) ->
 
     limit_retries(0)  # as for `HttpUser`
     recorder = Recorder(write, environment, config["locustfile"])
-    recorder.watch_session(HttpSession)
-    recorder.watch_session(FastHttpSession)
+    recorder.watch_session(HttpSession, config["timeout_s"])
+    recorder.watch_session(FastHttpSession, config["timeout_s"])
     recorder.watch_users(locust.User)
     ended = Event()
     gevent.signal_handler(signal.SIGTERM, ended.set)
@@ -242,12 +251,19 @@ def run(environment: Any, config: dict[str, Any], write: Callable[..., None]) ->
     if locust.log.unhandled_greenlet_exception:
         raise InvalidLocustfileError("a listener of its init event raised an exception; run it with locust to see it")
 
+    def follow_number_of_users() -> None:
+        runner.start(count := config["users"], config["spawn_rate"])
+        while not ended.wait(STATUS_INTERVAL_S):
+            if change := config["users"] - count:
+                count += change
+                runner.start(count, max(config["spawn_rate"], abs(change) / MAX_RAMP_S))
+
     def run_users() -> None:
         if environment.shape_class:
             runner.start_shape()
             runner.shape_greenlet.link(lambda _: ended.set())
         else:
-            gevent.spawn(runner.start, config["users"], config["spawn_rate"])
+            gevent.spawn(follow_number_of_users)
         ended.wait(MAX_DURATION_S)
         runner.quit()
         environment.events.quitting.fire(environment=environment, reverse=True)
@@ -270,11 +286,11 @@ def run(environment: Any, config: dict[str, Any], write: Callable[..., None]) ->
 
 
 def main() -> None:
-    exit_with_parent()
     soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     with suppress(ValueError, OSError):  # the hard limit is lower
         resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft_limit, OPEN_FILES), hard_limit))
     config = json.loads(os.environ.pop("EVENKEEL_LOCUST_CONFIG"))
+    follow_parent(config)
     count = 0
 
     def write(*record: Any) -> None:

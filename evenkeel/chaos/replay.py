@@ -199,7 +199,7 @@ def _plan_result(saved: PlanResult, findings: Findings) -> PlanResult:
     omissions = {untested.subject: untested for untested in (*further, *saved.untested)}
     pending = [omissions[subject] for subject in findings.pending(omissions) if subject in omissions]
     planned = findings.plan_result([*findings.unmeasured.values(), *pending], saved.notes)
-    return replace(planned, services=saved.services, left_broken=saved.left_broken)
+    return replace(planned, gaps=saved.gaps, services=saved.services, left_broken=saved.left_broken)
 
 
 def _no_history(saved: Result | Load) -> str:

@@ -24,7 +24,7 @@ from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, worst_exit_code
-from evenkeel.base.wording import join_truncated
+from evenkeel.base.wording import join_truncated, printable
 from evenkeel.chaos.context.settings import Settings, option_names
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.installer import Installer
@@ -32,7 +32,16 @@ from evenkeel.chaos.prove import estimation
 from evenkeel.chaos.prove.plan_run import ENDING_ERRORS, PlanRun
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.safety import interrupt
-from evenkeel.cli import audit_output, environment_results, options, prove_runner, run_session, suite_runner
+from evenkeel.chaos.scraping import monitors
+from evenkeel.cli import (
+    audit_output,
+    environment_gaps,
+    environment_results,
+    options,
+    prove_runner,
+    run_session,
+    suite_runner,
+)
 from evenkeel.cli.disruption import build_settings
 from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
@@ -47,7 +56,7 @@ from evenkeel.report.writer import RunWriter
 from evenkeel.sources.declared import declaration as declarations
 from evenkeel.sources.declared import installation
 from evenkeel.sources.declared.installation import Installation
-from evenkeel.sources.model import SourceError
+from evenkeel.sources.model import Document, SourceError
 from evenkeel.sources.selection import SelectionError, select_names
 
 AUTOSCALER_CONTROL = "ELA-13"
@@ -118,6 +127,7 @@ class _EnvironmentRun:
     _outcomes: list[tuple[int, str]] = field(default_factory=list)
     _obstacles: Sequence[Obstacle] = ()
     _notes: list[str] = field(default_factory=list)
+    _autoscalers: Sequence[Document] = ()
 
     def execute(self, audit: model.Run) -> int:
         run = self.writer.run
@@ -128,6 +138,7 @@ class _EnvironmentRun:
         if ignored := on_kind.ignored(self.policy):
             self._note(f"Not used on kind, because they refer to real systems: {', '.join(ignored)}.")
         try:
+            self._autoscalers = installation.autoscalers(self.installation, self.name)
             with (
                 interrupt.graceful_shutdown(),
                 progress.reporting_to(partial(_say, hanging=6)),
@@ -149,7 +160,10 @@ class _EnvironmentRun:
         if jobs := [each.name for step in steps for each in step.documents if each.kind == "CronJob"]:
             self._notes.append(f"CronJobs are not tested, nor whether they can start: {join_truncated(jobs)}.")
         installer = Installer(self.installation, cluster, local, lambda each: _say(f"Can't start: {each}"))
+        monitors.define_kinds(cluster, [document for step in steps for document in step.documents])
         self._obstacles = installer.install()
+        for remark in monitors.start_scraping(cluster):
+            self._note(remark)
         self.writer.run.controls.append(environment_results.start_control(self._obstacles))
         if self._obstacles:
             self._outcomes.append((EXIT_NOTHING_EVALUATED, "not all of the environment has started"))
@@ -210,11 +224,8 @@ class _EnvironmentRun:
 
     def _drive_autoscalers(self, values: Mapping[str, Any]) -> None:
         self._run_suites("the load test", {**values, "controls": AUTOSCALER_CONTROL}, ["elasticity"])
-        loads = self.writer.run.loads
-        left_out = [each for each in loads if each.verdict is model.Verdict.NOT_APPLICABLE]
-        for each in left_out:
-            self._note(f"No load was sent to {each.target}: {each.reason}.")
-        self.writer.run.loads = [each for each in loads if each not in left_out]
+        for remark in environment_gaps.shortened_windows(self.writer.run.loads):
+            self._note(remark)
 
     def _prove(self, settings: Settings, scope: Scope) -> None:
         try:
@@ -257,7 +268,18 @@ class _EnvironmentRun:
         self._outcomes.append((code, f"{title}: {outcome}"))
         self.writer.save()
 
+    def _add_gaps(self) -> None:
+        run = self.writer.run
+        for remark in environment_gaps.excused_objectives(run.experiments):
+            self._note(remark)
+        if unjudged := environment_gaps.unjudged_objectives(self.policy.objectives, run.experiments):
+            self._outcomes.append((EXIT_NOTHING_EVALUATED, "not every objective could be judged"))
+        gaps = [*environment_gaps.undriven_autoscalers(self._autoscalers, run.loads), *unjudged]
+        run.plan = replace(run.plan or PlanResult(), gaps=gaps)
+        run.loads = [load for load in run.loads if load.verdict is not model.Verdict.NOT_APPLICABLE]
+
     def _conclude(self, declared: Sequence[str]) -> int:
+        self._add_gaps()
         run = self.writer.run
         code = worst_exit_code(code for code, _ in self._outcomes)
         reasons = "; ".join(reason for each, reason in self._outcomes if each)
@@ -267,6 +289,8 @@ class _EnvironmentRun:
         self.writer.finish(model.State.INTERRUPTED if code == EXIT_INTERRUPTED else model.State.FINISHED, code)
         typer.echo(f"\n{audit_output.summary([run], show_all=self.request.show_all, all_command='The report')}")
         found = weaknesses.of_run(run)
+        if found.untested and not self.request.show_all:
+            typer.echo(wrap_to_terminal("\n  ".join(["Not tested:", *map(printable, found.untested)]), hanging=3))
         if found.to_fix:
             typer.echo("To accept a weakness for now, add it below `findings:` in the baseline:")
             typer.echo("\n".join(map(found.baseline_line, found.to_fix)))

@@ -78,7 +78,7 @@ def of_run(run: Run) -> Weaknesses:
         accepted=[each for each in confirmed if each.accepted_by],
         unconfirmed=planned.unconfirmed,
         notes=planned.notes,
-        untested=plan.untested_lines(planned.untested),
+        untested=[*planned.gaps, *plan.untested_lines(planned.untested)],
     )
 
 

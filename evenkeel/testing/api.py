@@ -33,6 +33,7 @@ from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.experiment import Experiment as Definition
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.load.scenario import PROBES_VARIANT
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
@@ -466,7 +467,7 @@ class Chaos:
         Args:
             name: A name from `evenkeel explain load`.
             variant: One of its variants. The variant `own` of `autoscaling` loads `app` at `--app-url` instead. On a
-                cluster that Evenkeel has created, `probes` loads it with a GET request from the policy.
+                cluster that Evenkeel has created, `probes` loads it with the policy's requests or the run's locustfile.
             rates: For `autoscaling`, the requests a second outside the peak and during it.
             app: For those two, the Deployment as NAMESPACE/NAME. The default is that of `--app`.
 
@@ -475,9 +476,10 @@ class Chaos:
         """
         __tracebackhide__ = True
         self._before_fault()
-        return load_outcome.run(
-            self._request, name, variant, rates, self._settings_with(app=app) if app else self._settings
-        )
+        settings = self._settings
+        if app:  # the variant `probes` measures whether the run's locustfile reaches the application
+            settings = replace(settings, app=app) if variant == PROBES_VARIANT else self._settings_with(app=app)
+        return load_outcome.run(self._request, name, variant, rates, settings)
 
     def _survived(self, fault: str, target: str, settings: Settings) -> Outcome:
         __tracebackhide__ = True

@@ -175,7 +175,7 @@ def test_unschedulable_pods_trigger_a_new_node(chaos: Chaos) -> None:
 )
 def test_own_autoscalers_follow_the_load(chaos: Chaos, workloads: Workloads, expect: Expect) -> None:
     """`evenkeel run --environment` runs this control. For each Deployment with an autoscaler on CPU, Locust sends the
-    first GET request of the policy's `probes`, more and more often until the CPU target is exceeded. The objectives are
+    policy's `probes`, or runs your locustfile, with more users until the CPU target is exceeded. The objectives are
     those of ELA-01 and ELA-02. The control applies only on a cluster that Evenkeel has created.
     """
     surges = []

@@ -260,3 +260,10 @@ def test_a_fault_on_pods_is_not_blamed_for_a_neighbour_that_goes_down(pod: str, 
 def test_scrape_targets_alone_do_not_verify_that_pods_have_recovered() -> None:
     check = recovery([evaluate_targets(scraped(lambda _: 1, job="kubelet")), readiness()], only_pods=True)
     assert (check.verdict, check.affects_verdict) == ("not-applicable", False)
+
+
+@pytest.mark.parametrize(("replicas", "verdict"), [(1, "pass"), (2, "fail")])
+def test_a_removed_target_must_come_back_only_if_its_pod_is_wanted(replicas: int, verdict: str) -> None:
+    up = [scraped(lambda _: 1, pod="web-a-kept"), scraped(lambda _: 1, pod="web-a-removed", until=105)]
+    workload = ReadyPods(app=WEB, replicas=replicas, query="", series=(), counts_probes=True)
+    assert recovered.targets(query_period(up), [workload]).verdict == verdict

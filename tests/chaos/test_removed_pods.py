@@ -20,7 +20,7 @@ def test_the_wait_grows_with_the_period_of_the_probes(
     samples = [
         WorkloadSample(at=at, desired_replicas=count, pods=(pod,) * count) for at, count in ((now - 20, 3), (now, 2))
     ]
-    context = Mock(samplers={"web": Mock(samples=samples)}, scaling=ScalingSettings(probe_delay_s=period_s))
+    context = Mock(samplers={"web": Mock(samples=samples)}, scaling=ScalingSettings(readiness_period_s=period_s))
     answers = []
     monkeypatch.setattr(scaling_confirmation, "wait_until", lambda is_done, _: answers.append(is_done()))
     scaling_confirmation.wait_for_removed_pods(context, Workload(namespace="shop", deployment="web"))

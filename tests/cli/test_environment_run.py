@@ -20,8 +20,6 @@ from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.verdict import decide
 from evenkeel.chaos import installer
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.own_service import MAX_RATE, next_rate
 from evenkeel.cli.environment_results import complete, session_code
 from evenkeel.kube.clusters.kind import startup
 from evenkeel.kube.clusters.kind.startup import Cause
@@ -208,12 +206,6 @@ def test_a_namespace_outside_the_scope_is_not_tested(tmp_path: Path) -> None:
     sources = "{sources: [{files: a.yaml, namespace: a}, {files: a.yaml, namespace: b}]}"
     declared = plan(tmp_path, sources, {"a.yaml": HOOK}).declaration
     assert installation.plan(declared, "staging", lambda namespace: namespace != "b").namespaces == ["a"]
-
-
-def test_the_rate_grows_towards_the_cpu_target_and_ends_at_its_limit() -> None:
-    assert [next_rate(10, 0.5), next_rate(10, 0), next_rate(100, 0.01)] == [30, 100, MAX_RATE]
-    with pytest.raises(LoadTestError):
-        next_rate(MAX_RATE, 0.5)
 
 
 def run(root: Path, arguments: str, clusters: str = "") -> tuple[int, list[str]]:

@@ -13,7 +13,6 @@ _REAL_SYSTEM_KEYS = (
     "prometheus",
     "grafana",
     "corroboration",
-    "objectives",
     "stop",
     "traffic",
     "journeys",

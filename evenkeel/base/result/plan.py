@@ -118,6 +118,7 @@ class PlanResult(Struct, kw_only=True, frozen=True):
 
     tested: list[Tested] = []
     untested: list[Untested] = []
+    gaps: Annotated[list[str], Meta(description="the autoscalers and objectives that were not tested, and why")] = []
     services: list[ServiceResult] = []
     weaknesses: Annotated[list[Weakness], Meta(description="those that a repetition of the fault confirmed")] = []
     unconfirmed: Annotated[list[Weakness], Meta(description="those that were seen once")] = []

@@ -77,7 +77,9 @@ def judge(history: History, policy: Profile, others: Sequence[Target] = ()) -> C
 
 def _without_limits(history: History, policy: Profile, shown: Sequence[Target]) -> Result:
     corroboration, checks = corroborate(history.metrics, policy.corroboration.errors, shown)
-    if policy.objectives and history.record.injected:
+    if history.objectives:
+        checks += objectives.checks(policy.objectives, history.objectives)
+    elif policy.objectives and history.record.injected:
         message = "the policy's objectives apply only where its limits do; in a test, pass probes=True"
         checks.append(Check(name=objectives.CHECK_NAME, verdict=NOT_APPLICABLE, message=message, affects_verdict=False))
     return replace(

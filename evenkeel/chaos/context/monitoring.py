@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.base.profile import Profile
+from evenkeel.base.profile import Profile, on_kind
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
@@ -25,6 +25,8 @@ def check_options(settings: Settings) -> None:
 
 def named_url(settings: Settings, profile: Profile) -> str:
     """Return the URL of the Prometheus that the user named, if any. Nothing passes while it can't be queried."""
+    if on_kind.applies(settings.cluster, settings.environment):
+        return ""  # no other server than kind's own has seen this cluster
     return settings.prometheus_url or profile.prometheus.url
 
 

@@ -72,6 +72,7 @@ class LoadContext:
     variant: str
     record_directory: Path
     rates: Rates | None = None  # instead of the scenario's own
+    on_baseline: Callable[[], None] = lambda: None  # the variant `probes` calls it when its first requests work
     ready_in_prometheus: Series | None = None
     marks: list[TimelineMark] = field(default_factory=list)
     values: dict[str, float] = field(default_factory=dict)

@@ -107,6 +107,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         title=scenario.title,
         variant=variant,
         controls=list(scenario.controls),
+        target=str(settings.app) if own_service else "",
         driver=cluster.provider,
         verdict=UNKNOWN,
         started=timestamp(time.time()),
@@ -125,7 +126,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         with around_scenario(block):
             context = _create_context(block.run, settings, variant)
             context.rates = rates
-            result.target = str(settings.app) if own_service else f"{context.namespace}/{SERVICE_UNDER_TEST}"
+            result.target = result.target or f"{context.namespace}/{SERVICE_UNDER_TEST}"
             _record(block.run, scenario, context, history)
     except (LocustfileError, ObjectiveError) as error:
         history.record = ExperimentRecord(problems=(str(error),))
@@ -145,8 +146,16 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
 def _record(run: ExperimentRun, scenario: LoadScenario, context: LoadContext, history: LoadHistory) -> None:
     """Run the scenario beside the user's own traffic, and add all measurements to `history`, also after an error."""
     measurement = Measurement()
+
+    def start_objectives() -> None:
+        own_traffic.start_objectives(run, measurement)
+        history.began = time.monotonic()
+
     try:
-        own_traffic.start(run, measurement, lambda: request_limit(run.profile, scenario.controls[0]))
+        if context.variant == PROBES_VARIANT:  # all load is the scenario's own, or the service might never be idle
+            context.on_baseline = start_objectives
+        else:
+            own_traffic.start(run, measurement, lambda: request_limit(run.profile, scenario.controls[0]))
         history.began = time.monotonic()
         scenario.run(context)
         history.ended = time.monotonic()

@@ -29,7 +29,7 @@ NOT_CONFIRMED = "no Prometheus with kube-state-metrics or the kubelets' probe me
 def wait_for_removed_pods(context: LoadContext, subject: Workload) -> None:
     """Wait until Prometheus no longer counts a removed pod. It does so until the pod has missed several probes."""
     samples = context.samplers[subject.deployment].samples
-    lag_s = SCRAPE_LAG_S + FAILURE_THRESHOLD * context.scaling.probe_delay_s
+    lag_s = SCRAPE_LAG_S + FAILURE_THRESHOLD * context.scaling.readiness_period_s
 
     def are_forgotten() -> bool:
         recent = [each for each in samples if each.at >= time.monotonic() - lag_s and not each.read_error]

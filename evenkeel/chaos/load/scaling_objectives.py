@@ -50,6 +50,7 @@ class ScalingSettings(msgspec.Struct, frozen=True, kw_only=True):
     metric_resolution_s: float | None = None
     sync_period_s: float | None = None
     probe_delay_s: float = 0
+    readiness_period_s: float = 0
     up: ScalingRules = ScalingRules()
     down: ScalingRules = ScalingRules()
 
@@ -92,10 +93,12 @@ def read_settings(rest: Rest, workload: Workload) -> ScalingSettings:
     controllers = _controller_managers(rest)
     metrics_servers = _metrics_servers(rest)
     window_s = _flag_s(controllers, "horizontal-pod-autoscaler-downscale-stabilization", DEFAULT_SCALE_DOWN_WINDOW_S)
+    readiness_probes = filter(None, (container.readiness_probe for container in pod.running_containers))
     return ScalingSettings(
         metric_resolution_s=_flag_s(metrics_servers, "metric-resolution", DEFAULT_METRIC_RESOLUTION_S),
         sync_period_s=_flag_s(controllers, "horizontal-pod-autoscaler-sync-period", Timings.autoscaler_period_s),
         probe_delay_s=max(map(_probe_delay_s, pod.running_containers), default=0),
+        readiness_period_s=max(map(period_s, readiness_probes), default=0),
         up=_rules(scaler, "scaleUp", 0),
         down=_rules(scaler, "scaleDown", round(window_s or DEFAULT_SCALE_DOWN_WINDOW_S)),
     )

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 OWN_SERVICE_VARIANT = "own"  # the variant that loads the user's own service and creates nothing
-PROBES_VARIANT = "probes"  # the same with a request of the policy, through a temporary node port
+PROBES_VARIANT = "probes"  # the same with the policy's requests, or with the user's locustfile
 USER_VARIANTS = (OWN_SERVICE_VARIANT, PROBES_VARIANT)
 
 

@@ -10,10 +10,11 @@ from urllib.parse import urlsplit
 
 import msgspec
 import psutil
+from msgspec.structs import replace
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.installation import content
-from evenkeel.base.profile import fields
+from evenkeel.base.profile import fields, matches_any_glob
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.traffic.locustfile import IMPORT_TIMEOUT_S, LOCAL_HOSTS, Locust, Shape
 from evenkeel.chaos.load import seconds
@@ -25,6 +26,7 @@ from evenkeel.kube.clusters.cluster import Cluster
 LOADTESTS_DIRECTORY = content.folder("loadtests")
 MAX_DURATION_S = 900.0
 MAX_RATE = 2000.0
+STEERED = "steered"  # in the place of a shape: one user, until `RunningTraffic.set_users` changes that
 
 Rates = tuple[float, float]  # requests a second, outside the peak and during it
 
@@ -49,6 +51,11 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
     cool: float = 0.0
     per_user: float = 5.0  # requests a second
     parameters: Mapping[str, str | int | float | bool] = {}
+    locustfile: fields.Traffic | None = None  # the user's own instead of `user`; its users have no fixed rate
+
+    def __repr__(self) -> str:
+        """Tracebacks show arguments, and the parameters may hold secrets."""
+        return f"Traffic(user={self.user!r}, shape={self.shape!r})"
 
     @property
     def duration_s(self) -> float:
@@ -79,11 +86,12 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
 
     def without_secrets(self) -> Traffic:
         """Return a copy that is safe to store: without a password in its host, and without paths or their queries."""
-        return msgspec.structs.replace(self, host=redact.address(self.host), parameters={})
+        return replace(self, host=redact.address(self.host), parameters={}, locustfile=None)
 
     def arguments(self) -> list[str]:
         """Return the command-line options of the user class and the shape."""
-        options = {name: getattr(self, name) for name in ("peak", "base", "warm", "hold", "cool", "per_user")}
+        of_shape = () if self.shape == STEERED else ("peak", "base", "warm", "hold", "cool")
+        options = {name: getattr(self, name) for name in (*of_shape, "per_user")}
         arguments = []
         for name, value in {**options, **self.parameters}.items():
             arguments += [f"--{name.replace('_', '-')}", *([] if value is True else [str(value)])]
@@ -101,10 +109,30 @@ class RunningTraffic:
         self.traffic = traffic
         self.failure = ""  # how Locust had failed when it was stopped
         self._stopped_at = math.inf  # if that was before Locust ended
-        users = fields.Traffic(locustfile=f"{LOADTESTS_DIRECTORY}/users/{traffic.user}.py", host=traffic.host)
-        shape = Shape(f"{LOADTESTS_DIRECTORY}/shapes/{traffic.shape}.py", traffic.arguments())
-        self._locust = Locust(users, "", shape=shape)
+        self._users = 1
+        if traffic.locustfile is None:
+            file = f"{LOADTESTS_DIRECTORY}/users/{traffic.user}.py"
+            users = fields.Traffic(locustfile=file, host=traffic.host, users=1, spawn_rate=100)
+            shape = "" if traffic.shape == STEERED else f"{LOADTESTS_DIRECTORY}/shapes/{traffic.shape}.py"
+            self._locust = Locust(users, "", shape=Shape(shape, traffic.arguments()))
+        else:
+            self.traffic = replace(traffic, peak=0.0, base=0.0, per_user=0.0)
+            self._locust = Locust(replace(traffic.locustfile, users=1), "")
         self.pid = self._locust.pid
+
+    def set_users(self, users: int) -> None:
+        """Change the number of users of `STEERED` traffic. Raises `TrafficError` if Locust has ended."""
+        if reason := self._locust.exit_reason:
+            raise TrafficError(reason)
+        self._users = min(users, fields.MAX_LOCUST_USERS)
+        self.traffic = replace(self.traffic, peak=max(self.traffic.peak, self._users * self.traffic.per_user))
+        self._locust.set_users(self._users)
+
+    @property
+    def level(self) -> str:
+        """The current load of `STEERED` traffic, in words."""
+        rate = self._users * self.traffic.per_user
+        return f"{rate:g} requests a second" if rate else f"{self._users} users of the locustfile"
 
     def wait_started(self) -> None:
         """Wait until Locust has recorded its first second.
@@ -135,10 +163,19 @@ class RunningTraffic:
         elif self._stopped_at == math.inf:
             self.failure = self._locust.failure
         self._locust.stop()
+        if self.traffic.locustfile is not None and (exceptions := self._locust.recording().exceptions):
+            self.failure = self.failure or f"a task raised {exceptions[0].description}"
 
     def seconds(self) -> list[TrafficStats]:
         """Return the statistics of each second recorded so far."""
-        return seconds.summarize(self._locust.recording(), self.traffic.per_user)
+        recording = self._locust.recording()
+        if (own := self.traffic.locustfile) is not None:
+            recording.requests = [
+                replace(request, error="no response") if request.duration_s > own.timeout_s else request
+                for request in recording.requests
+                if not matches_any_glob(request.name, own.observe_only)
+            ]
+        return seconds.summarize(recording, self.traffic.per_user)
 
     def expected_end(self) -> float | None:
         """Return when the traffic's duration is over or it was stopped, or None if it has not started."""

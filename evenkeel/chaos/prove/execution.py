@@ -24,7 +24,7 @@ from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.block_clients import BlockClients, ClusterProbes, Probes
-from evenkeel.chaos.experiment.measuring import metrics
+from evenkeel.chaos.experiment.measuring import metrics, own_traffic
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.history import pod_lives
@@ -55,13 +55,18 @@ class UnmeasuredError(Exception):
         self.subjects = subjects
 
 
-class _CpuReadings(BlockClients):
-    """Shows whether a fault without probes of its own has overloaded the nodes' machine."""
+class _Readings(BlockClients):
+    """Reads the objectives for a fault without probes of its own, and whether it has overloaded the nodes' machine."""
 
     def start(self) -> None:
+        own_traffic.start_objectives(self.run, self.measurement)
         self.measurement.read_cpu_usage(self.run)
 
-    read_evidence = start
+    def after_recovery(self) -> None:
+        own_traffic.finish(self.measurement, self.run.times.injected, self.run.clock.now())
+
+    def read_evidence(self) -> None:
+        self.measurement.read_cpu_usage(self.run)
 
 
 @dataclass
@@ -176,7 +181,7 @@ class Executor:
     ) -> tuple[list[Block], list[str]]:
         """Return the closed blocks, and the targets whose calls were never made."""
         outermost, *inner = experiments.prepare(application, fault, settings, remaining_s)
-        beside_traffic = ClusterProbes if fault.hits_nodes else _CpuReadings
+        beside_traffic = ClusterProbes if fault.hits_nodes else _Readings
         blocks = [self._block(outermost, Probes if experiments.needs_own_probes(fault, settings) else beside_traffic)]
         blocks += [self._block(prepared, BlockClients, is_inner=True) for prepared in inner]
         unused: list[str] = []

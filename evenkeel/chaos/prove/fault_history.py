@@ -17,7 +17,7 @@ from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.outage_limit import with_new_limits
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.probes.service_requests import until_timeout
-from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.history.calls import CallHistory
 from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.prove.model import Application, PlannedFault
@@ -86,12 +86,13 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
         has_own_requests = outermost.probes.since < inf and outermost.applications
         shown = [] if trial is None or has_own_requests else targets(self.application, trial, outermost.clock)
         conclusion = judge(outermost, policy, shown)
-        checks = conclusion.record.checks
-        if trial is not None and has_lasting_damage(self.application, trial):
-            checks = tuple(
-                structs.replace(check, affects_verdict=False) if check.name == RECOVERY_CHECK else check
-                for check in checks
-            )
+        only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
+        if any(subject.dependency and not self.application.call(subject).soft for subject in self.fault.subjects):
+            only_shown.add(objectives.CHECK_NAME)  # no service can meet them without a dependency that it needs
+        checks = tuple(
+            structs.replace(check, affects_verdict=False) if check.name in only_shown else check
+            for check in conclusion.record.checks
+        )
         described = [block.experiment for block in self.blocks]
         measured = structs.replace(
             conclusion.measured,

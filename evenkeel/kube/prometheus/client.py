@@ -18,6 +18,7 @@ import msgspec
 
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.kube.prometheus.series import Series
+from evenkeel.kube.unstructured import mappings, parse_embedded_yaml
 
 if TYPE_CHECKING:
     from requests import Response
@@ -110,6 +111,13 @@ class Prometheus:
         """Return the scrape targets as the `activeTargets` of /api/v1/targets lists them."""
         with self._translating_errors("the list of targets"):
             return msgspec.convert(self._connection.get_targets(state="active")["activeTargets"], list[dict[str, Any]])
+
+    def scrape_pools(self) -> list[str]:
+        """Return the names of the scrape jobs in the loaded configuration."""
+        with self._translating_errors("its configuration"):
+            response = self._session.get(f"{self.address}/api/v1/status/config", timeout=self._timeout_s)
+            documents = parse_embedded_yaml(response.json()["data"]["yaml"])
+            return [job["job_name"] for document in documents for job in mappings(document, "scrape_configs")]
 
     def metric_names(self) -> list[str]:
         """Return the names of all stored metrics."""

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource, OnKind
 from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.kube.snapshot.views.operators import KINDS_WITHOUT_PODS
 from evenkeel.kube.unstructured import mappings, text
 from evenkeel.sources import helm
 from evenkeel.sources.declared import rendering
@@ -19,6 +20,7 @@ from evenkeel.sources.model import Document, Manifest, SourceError
 from evenkeel.sources.reconcile import is_installer
 
 DEFAULT_NAMESPACE = "default"
+AUTOSCALER_KINDS = ("HorizontalPodAutoscaler", "VerticalPodAutoscaler", "ScaledObject", "ScaledJob")
 
 
 @dataclass(frozen=True)
@@ -89,6 +91,17 @@ def plan(declaration: Declaration, name: str, in_scope: Callable[[str], bool] = 
     return Installation(declaration, prerequisites, steps, namespaces)
 
 
+def autoscalers(planned: Installation, name: str) -> list[Document]:
+    """Return the autoscalers of an environment, also those that its settings for kind leave out.
+
+    It raises like `plan`.
+    """
+    documents = [document for step in planned.steps for document in step.documents]
+    if not planned.declaration.environments[name].sources[0].dump:
+        documents += rendering.documents(planned.declaration, name).documents
+    return [document for document in documents if document.kind in AUTOSCALER_KINDS]
+
+
 def undeclared_services(declaration: Declaration, services: Collection[str]) -> list[str]:
     """Return those of these NAMESPACE/NAME that no environment has. It raises like `plan`."""
     left = set(services)
@@ -101,7 +114,7 @@ def undeclared_services(declaration: Declaration, services: Collection[str]) -> 
 
 def _namespaces(steps: Sequence[Step], prerequisites: Sequence[Step]) -> set[str]:
     """Return those with containers, and those in which an operator may start some for a custom resource."""
-    documents = [document for each in steps for document in each.documents]
+    documents = [document for each in steps for document in each.documents if document.kind not in KINDS_WITHOUT_PODS]
     custom = {each.namespace for each in documents if "." in each.group and not each.group.endswith(".k8s.io")}
     custom -= {"", *(each.namespace for step in prerequisites for each in step.documents if each.kind != "Secret")}
     return custom | {each.namespace or DEFAULT_NAMESPACE for each in documents if any(containers(each.content))}

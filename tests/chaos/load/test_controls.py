@@ -17,7 +17,7 @@ from evenkeel.base import profile
 from evenkeel.base.result.loads import Load
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import catalogue, runner
-from evenkeel.chaos.load.own_service import FAILED_BELOW_TARGET
+from evenkeel.chaos.load.surge import FAILED_BELOW_TARGET
 from evenkeel.testing import Chaos
 from tests.chaos.load.test_evaluation import judged, load_recording
 from tests.chaos.load.test_lab_recordings import recording as lab_recording

@@ -46,6 +46,7 @@ ACTION_NAMES = {
     "restore-node-link",
     "restore-pruned-revision",
     "restore-replicas-and-schedulability",
+    "restore-scale-down-window",
     "restore-static-pod-manifests",
     "run-chaos-toolkit-rollbacks",
     "start-etcd-members",

@@ -125,3 +125,20 @@ def test_a_query_of_a_test_is_empty_only_if_prometheus_says_so(
     for url, query in [(prometheus.address, "sum("), ("", "errors"), ("http://127.0.0.1:1", "errors")]:
         with pytest.raises(pytest.fail.Exception):
             Chaos(replace(settings, prometheus_url=url), request).query(query)
+
+
+def test_on_kind_an_objective_without_series_or_baseline_is_unknown_and_stops_no_fault(
+    prometheus: Prometheus, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(objectives, "BASELINE_TIMEOUT_S", -1)
+    expected = {
+        Objective("met", 'errors{case="steady.a"}', max=1): ("pass", True),
+        Objective("never met", '2 * errors{case="steady.a"}', max=1): ("unknown", False),
+        Objective("absent", "absent_total", max=1): ("unknown", False),
+        Objective("hidden", "sum(absent_total) or vector(0)", max=1): ("unknown", False),
+    }
+    on_kind = objectives.ObjectivesOnKind(list(expected), prometheus)
+    on_kind.check()
+    on_kind.wait_for_baseline()
+    checks = objectives.checks(list(expected), on_kind.read(time.monotonic(), time.monotonic()))
+    assert [(check.verdict.value, check.affects_verdict) for check in checks] == list(expected.values())

@@ -58,7 +58,7 @@ def observations(metrics: Metrics, rules: Sequence[ErrorRatio]) -> list[Promethe
     if len(apps) > 1:
         readiness = [replace(seen, name=f"{seen.name} of {app}") for seen, app in zip(readiness, apps, strict=True)]
     return [
-        recovered.targets(period, only_pods_of=apps if metrics.only_pods else ()),
+        recovered.targets(period, metrics.workloads, only_pods_of=apps if metrics.only_pods else ()),
         *readiness,
         *(errors.statement(metrics, rule) for rule in rules),
         recovered.etcd_leader(period, metrics.etcd_leaders),

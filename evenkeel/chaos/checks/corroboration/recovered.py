@@ -22,10 +22,13 @@ LATE_SCRAPE_FACTOR = 1.5
 TOO_FEW_SAMPLES = "too few samples before the fault"
 
 
-def targets(period: QueryPeriod, *, only_pods_of: Sequence[Application] = ()) -> PrometheusObservation:
+def targets(
+    period: QueryPeriod, workloads: Sequence[ReadyPods] = (), *, only_pods_of: Sequence[Application] = ()
+) -> PrometheusObservation:
     """Check that each job has as many scrape targets up as before. They are counted, because pods get replaced.
 
-    After a fault that hit `only_pods_of` some workloads, the targets on nodes and in other pods may stay down.
+    After a fault that hit `only_pods_of` some workloads, the targets on nodes and in other pods may stay down. Pods
+    beyond the desired number of the `workloads`, such as one that was terminating already, need not come back.
     """
     interval_s = scrape_interval(period.up_series)
     before = [series for series in period.up_series if _was_up(series, period.injected, interval_s or 0.0)]
@@ -35,7 +38,10 @@ def targets(period: QueryPeriod, *, only_pods_of: Sequence[Application] = ()) ->
             message = "no samples from the time of the experiment: is this the right Prometheus?"
         return period.statement(TARGETS_STATEMENT, UP_METRIC, UNKNOWN, message)
     counted = [series for series in period.up_series if not _is_elsewhere(series, only_pods_of)]
-    expected = Counter(series.labels.get("job", "") for series in before if not _is_elsewhere(series, only_pods_of))
+    surplus = [series for workload in workloads for series in _of_surplus_pods(before, workload)]
+    removed = [series for series in surplus if series.times[-1] <= period.recent_since(interval_s)]
+    needed = (series for series in before if not _is_elsewhere(series, only_pods_of) and series not in removed)
+    expected = Counter(series.labels.get("job", "") for series in needed)
     current = Counter(
         series.labels.get("job", "") for series in counted if series.times_up(period.recent_since(interval_s))
     )
@@ -142,6 +148,14 @@ def etcd_leader(period: QueryPeriod, members: Sequence[Series]) -> PrometheusObs
 def _was_up(series: Series, at: float, interval_s: float) -> bool:
     """The series of a deleted pod just ends, so its last value counts only until the next scrape is overdue."""
     return series.at(at) == 1 and any(up <= at for up in series.times_up(at - LATE_SCRAPE_FACTOR * interval_s))
+
+
+def _of_surplus_pods(up: Sequence[Series], workload: ReadyPods) -> list[Series]:
+    """Return the targets in the pods beyond the desired number, which are those that were removed first."""
+    own = [series for series in up if "pod" in series.labels and _may_belong_to(series, workload.app)]
+    pods = dict.fromkeys(series.labels["pod"] for series in sorted(own, key=lambda series: -series.times[-1]))
+    surplus = list(pods)[workload.replicas :]
+    return [series for series in own if series.labels["pod"] in surplus]
 
 
 def _is_elsewhere(series: Series, apps: Sequence[Application]) -> bool:

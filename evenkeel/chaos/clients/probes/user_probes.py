@@ -63,7 +63,7 @@ def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
         for number, probe in enumerate(probes, 1):
             name = f"{key} #{number}" if len(probes) > 1 else key
             try:
-                request = _request(probe, name, str(backend), key)
+                request = as_target(probe, name, str(backend), key)
                 if probe.url:
                     resolved.outside.append(_by_url(context, probe, request, templates[backend]))
                 elif probe.service_proxy:
@@ -155,8 +155,8 @@ def service_port(probe: Probe, service: Service) -> ServicePort:
     raise ValueError(f"{problem}; the Service has {choices}")
 
 
-def _request(probe: Probe, name: str, backend: str, service: str) -> Target:
-    """Return the probe as a target without a URL."""
+def as_target(probe: Probe, name: str = "", backend: str = "", service: str = "") -> Target:
+    """Return the probe as a target without a URL. Raises `ValueError` if one of its secrets can't be read."""
     headers = {header: _text(value) for header, value in probe.headers.items()}
     if probe.bearer_token:
         headers["Authorization"] = f"Bearer {probe.bearer_token.read()}"

@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -83,7 +84,7 @@ def check(traffic: Traffic, fallback_host: str) -> list[str]:
 class Shape(msgspec.Struct, frozen=True):
     """A file of loadtests/shapes/, which sets the number of users over time, and the options of it and its users."""
 
-    file: str
+    file: str  # empty: `Locust.set_users` sets their number
     arguments: list[str]
 
 
@@ -113,6 +114,7 @@ class Locust:
             "default_host": fallback_host,
             "users": traffic.users,
             "spawn_rate": traffic.spawn_rate,
+            "timeout_s": traffic.timeout_s,
             "fd": self._file.fileno(),
             "check": import_only,
             "shape": shape,
@@ -144,6 +146,12 @@ class Locust:
             if exit_reason:
                 raise LocustfileError(self._traffic, exit_reason)
         raise LocustfileError(self._traffic, f"importing it takes more than {IMPORT_TIMEOUT_S:g} s")
+
+    def set_users(self, users: int) -> None:
+        """Change the number of users within a few seconds, unless a shape sets it."""
+        assert self._process.stdin is not None
+        with suppress(BrokenPipeError):  # `exit_reason` says why
+            os.write(self._process.stdin.fileno(), users.to_bytes(2))
 
     @property
     def failure(self) -> str:

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 import msgspec
 
 from evenkeel.base import progress
-from evenkeel.base.profile import Profile
+from evenkeel.base.profile import Profile, on_kind
 from evenkeel.base.profile.fields import Objective
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.monitoring import prometheus_for
@@ -24,6 +24,8 @@ CHECK_NAME = "objective"
 POLL_S = 1.0
 MAX_STEPS = 1000
 BASELINE_TIMEOUT_S = 120.0  # a rate needs two scrapes of the traffic, and still shows the previous fault for a while
+EMPTY_TIMEOUT_S = 12.0  # two scrapes on kind
+EMPTY = "its result is empty or NaN"
 MAX_SAMPLE_AGE_S = 75.0  # enough for a scrape interval of a minute
 
 
@@ -56,6 +58,7 @@ class Reading(msgspec.Struct, frozen=True):
     series: Sequence[Series] = ()
     step_count: int = 0
     problem: str = ""
+    is_required: bool = True  # whether the fault has no verdict if this has none
 
 
 class Objectives:
@@ -71,14 +74,18 @@ class Objectives:
             try:
                 if promql.is_comparison(objective.query):
                     raise ValueError("a comparison returns nothing if it is false; give the value, with `max` or `min`")
-                selectors = promql.current_selectors(objective.query)
-                if not self._prometheus.instant(objective.query) and not any(map(self._sample_times, selectors)):
-                    raise ValueError(
-                        f"no series at {self._prometheus.address} matches {objective.query}; "
-                        "check its metrics and labels"
-                    )
+                if not self._prometheus.instant(objective.query):
+                    self._require_series(objective)
             except (ValueError, PrometheusError) as error:
                 raise ObjectiveError(objective, error) from error
+
+    def _require_series(self, objective: Objective) -> None:
+        if not self._has_series(objective):
+            address = self._prometheus.address
+            raise ValueError(f"no series at {address} matches {objective.query}; check its metrics and labels")
+
+    def _has_series(self, objective: Objective) -> bool:
+        return any(map(self._sample_times, promql.current_selectors(objective.query)))
 
     def wait_for_baseline(self) -> None:
         """Wait until every objective is met. Raises `ObjectiveError` after `BASELINE_TIMEOUT_S`."""
@@ -96,7 +103,7 @@ class Objectives:
         except PrometheusError as error:
             raise ObjectiveError(objective, error) from error
         if not values or any(map(math.isnan, values)):
-            return "its result is empty or NaN"
+            return EMPTY
         worst = _worst(objective, values)
         return "" if objective.is_met_by(worst) else f"it is {worst:.4g}, beyond its limit of {objective.limit:g}"
 
@@ -137,6 +144,40 @@ class Objectives:
         return [sample.value for query in queries for sample in self._prometheus.instant(query)]
 
 
+class ObjectivesOnKind(Objectives):
+    """Objectives that were written for a real cluster, whose exporters or traffic kind may lack.
+
+    One that can't be judged is unknown, but the fault is still injected and measured. The command then does not pass.
+    """
+
+    def __init__(self, objectives: Sequence[Objective], prometheus: Prometheus) -> None:
+        super().__init__(objectives, prometheus)
+        self._missed_before: dict[str, str] = {}  # by query
+
+    def _require_series(self, objective: Objective) -> None:
+        """They may appear with the first request."""
+
+    def wait_for_baseline(self) -> None:
+        """Wait until every objective that has a value is met. A fault is not blamed for one that is not."""
+        started = time.monotonic()
+        for _ in attempts(BASELINE_TIMEOUT_S, POLL_S):
+            unmet = {objective.query: text for objective in self._objectives if (text := self._problem(objective))}
+            self._missed_before = {query: text for query, text in unmet.items() if text != EMPTY}
+            if not (unmet if time.monotonic() - started < EMPTY_TIMEOUT_S else self._missed_before):
+                return
+            progress.report("waiting until the objectives are met")
+
+    def _read(self, objective: Objective, start: float, end: float, deadline: float) -> Reading:
+        if problem := self._missed_before.get(objective.query):
+            reading = Reading(problem=f"without a disruption, {problem}")
+        else:
+            reading = super()._read(objective, start, end, deadline)
+        if not self._has_series(objective):  # `or vector(0)` has a value without any
+            problem = "no series on kind matches its query; check its labels, and that its metrics are scraped"
+            reading = Reading(reading.series, reading.step_count, problem)
+        return msgspec.structs.replace(reading, is_required=False)
+
+
 def configured(settings: Settings, profile: Profile, cluster: Cluster) -> Objectives | None:
     """Return the policy's objectives, or None if it has none. No request is sent.
 
@@ -151,13 +192,20 @@ def configured(settings: Settings, profile: Profile, cluster: Cluster) -> Object
         raise ObjectiveError(profile.objectives[0], error) from error
     if prometheus is None:
         raise ObjectiveError(profile.objectives[0], "no Prometheus is configured; name one with --prometheus-url")
-    return Objectives(profile.objectives, prometheus)
+    is_on_kind = on_kind.applies(settings.cluster, settings.environment)
+    return (ObjectivesOnKind if is_on_kind else Objectives)(profile.objectives, prometheus)
 
 
 def checks(objectives: Sequence[Objective], readings: Mapping[str, Reading]) -> list[Check]:
     """Return the check of each objective."""
     return [
-        Check(name=CHECK_NAME, subject=outcome.objective.name, verdict=outcome.verdict, message=outcome.message)
+        Check(
+            name=CHECK_NAME,
+            subject=outcome.objective.name,
+            verdict=outcome.verdict,
+            message=outcome.message,
+            affects_verdict=outcome.verdict != UNKNOWN or readings.get(outcome.objective.query, Reading()).is_required,
+        )
         for outcome in (evaluate(objective, readings) for objective in objectives)
     ]
 

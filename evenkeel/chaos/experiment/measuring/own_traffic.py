@@ -26,6 +26,11 @@ def start(run: ExperimentRun, measurement: Measurement, limit: Callable[[], Outa
         progress.report(f"starting {traffic.users} users of {traffic.locustfile}")
         measurement.traffic = UserTraffic(traffic, locustfile.default_host(run.settings), limit_s)
         measurement.traffic.wait_for_baseline()
+    start_objectives(run, measurement)
+
+
+def start_objectives(run: ExperimentRun, measurement: Measurement) -> None:
+    """Wait until the objectives are met. Raises `ObjectiveError` if one is not, or can't be evaluated."""
     measurement.objectives = objectives.configured(run.settings, run.profile, run.context.cluster)
     if measurement.objectives is not None:
         measurement.objectives.wait_for_baseline()

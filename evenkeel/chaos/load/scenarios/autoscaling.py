@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from contextlib import suppress
 from itertools import pairwise
 from urllib.parse import urlsplit
@@ -12,21 +11,22 @@ from msgspec.structs import replace
 from evenkeel.audit.waivers import today
 from evenkeel.base.profile.acceptance import accepted_by
 from evenkeel.base.result.plan import Weakness, WeaknessKind
-from evenkeel.chaos.load import own_service, scaling_confirmation
+from evenkeel.chaos.load import scale_down_window, scaling_confirmation
 from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.own_service import BASE_RATE, FAILED_BELOW_TARGET, WARMUP_S
 from evenkeel.chaos.load.recording import END_OF_TIME, Recording
-from evenkeel.chaos.load.sampler import Workload, WorkloadSample
+from evenkeel.chaos.load.sampler import Workload
 from evenkeel.chaos.load.scaling_objectives import read_settings, total_s
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, PROBES_VARIANT, LoadScenario
+from evenkeel.chaos.load.surge import FAILED_BELOW_TARGET, SETTLED_S, WARMUP_S, Surge, has_settled
 from evenkeel.chaos.load.traffic import RunningTraffic, Traffic
 from evenkeel.chaos.result import FAIL, Verdict
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import resource_path
 
+ONLY_DEPLOYMENTS = "only a HorizontalPodAutoscaler of a Deployment is driven"
 MIN_REPLICAS = 2  # minReplicas in fixtures/applications/scaler
 STABILIZATION_WINDOW_S = 10  # the autoscaler's scale-down stabilization window
 # The first two pods get the whole peak until the autoscaler acts, so it must fit within their CPU limits. Beyond those,
@@ -37,11 +37,11 @@ POD_CPU_REQUEST_MILLICORES = 12  # the autoscaler's share of it is several times
 IDLE_TIMEOUT_S = 60.0
 WORK_PER_REQUEST = 6  # see loadtests/users/cpu.py
 MAX_REPLICAS = 4  # more pods that start together slow down those that serve, where the nodes share two CPUs
-PEAK_RATE = 10.0  # requests a second
+BASE_RATE = 1.0  # requests a second
+PEAK_RATE = 10.0
 LATENCY_TARGET_S = 0.5  # the limit of p95 latency
 SAMPLING_LAG_S = 3.0  # by which a change of the pods may be seen after its first failed request
 POD_TRANSITION_S = 60.0  # for how long a pod that starts or stops may explain failed requests
-SETTLED_S = 20.0  # at the minimum: the removed pods end, Prometheus notices, and the autoscaler decides again
 # For the user's own service, whose autoscaler probably has the default stabilization window of 300 s.
 OWN_SERVICE_BASE_RATE = 20.0
 OWN_SERVICE_PEAK_RATE = 100.0
@@ -60,27 +60,14 @@ class Autoscaling(LoadScenario):
         "reference": "pods with CPU requests, an autoscaler that scales up at once and down after 10 s",
         "no-requests": "pods without CPU requests: the autoscaler can't compute their utilization",
         OWN_SERVICE_VARIANT: "your own service and its autoscaler, by --app and --app-url: loaded, but not changed",
-        PROBES_VARIANT: "the same on kind or the lab, with a GET request from `probes` in the policy",
+        PROBES_VARIANT: "the same on kind or the lab, with the policy's `probes` or with your locustfile",
         "hasty": "an autoscaler without a stabilization window under a load that rises and falls",
     }
     estimated_duration_s = 175
     accepts_rates = True
 
     def run(self, context: LoadContext) -> None:
-        subject, locust = _start(context)
-        traffic = locust.traffic
-        context.values["hold_s"] = traffic.hold
-        context.wait(
-            "the load is at its peak",
-            lambda: any(s.planned_requests >= traffic.peak for s in locust.seconds()),
-            60,
-            1.0,
-        )
-        peak_start = next(float(s.t) for s in locust.seconds() if s.planned_requests >= traffic.peak)
-        context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)
-        samples = context.samplers[subject.deployment].samples
-        minimum = int(context.values.get("least", MIN_REPLICAS))
-        locust.wait(until=lambda: _has_settled(samples, peak_start + traffic.hold, minimum))
+        subject, peak_start = _surge(context) if context.variant == PROBES_VARIANT else _follow_schedule(context)
         context.mark("ended", "the observation ends")
         scaling_confirmation.wait_for_removed_pods(context, subject)
         scaling_confirmation.record(context, subject, peak_start)
@@ -95,12 +82,32 @@ class Autoscaling(LoadScenario):
         _evaluate_scale_down(recording, peak_end, sizes[-1], evaluation)
 
 
+def _surge(context: LoadContext) -> tuple[Workload, float]:
+    """Drive the user's autoscaler with as much load as it takes. Return its Deployment and the start of the peak."""
+    if context.settings.applications[0].kind != "Deployment":
+        raise NotApplicableError(ONLY_DEPLOYMENTS)
+    subject = _watch_own_service(context)
+    latency_target_s = Evaluation("ELA-01", context.profile.budgets).limit("latency-target", LATENCY_TARGET_S)
+    return subject, Surge(context, subject, latency_target_s).run()
+
+
+def _follow_schedule(context: LoadContext) -> tuple[Workload, float]:
+    """Send load at fixed rates. Return the Deployment and the start of the peak."""
+    subject, locust = _start(context)
+    traffic = locust.traffic
+    context.values["hold_s"] = traffic.hold
+    context.wait(
+        "the load is at its peak", lambda: any(s.planned_requests >= traffic.peak for s in locust.seconds()), 60, 1.0
+    )
+    peak_start = next(float(s.t) for s in locust.seconds() if s.planned_requests >= traffic.peak)
+    context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)
+    samples = context.samplers[subject.deployment].samples
+    minimum = int(context.values.get("least", MIN_REPLICAS))
+    locust.wait(until=lambda: has_settled(samples, peak_start + traffic.hold, minimum))
+    return subject, peak_start
+
+
 def _start(context: LoadContext) -> tuple[Workload, RunningTraffic]:
-    if context.variant == PROBES_VARIANT:
-        if context.settings.applications[0].kind != "Deployment":
-            raise NotApplicableError("only the autoscaler of a Deployment is tested")
-        subject = _watch_own_service(context)
-        return subject, own_service.start(context, subject)
     if context.variant == OWN_SERVICE_VARIANT:
         subject, traffic = _watch_own_service(context), _traffic_to(context.settings.app_url)
     else:
@@ -140,13 +147,6 @@ def _deploy_service(context: LoadContext) -> tuple[Workload, Traffic]:
         cool=total_s(scaling.until_decision(scaling.down, steps=MAX_REPLICAS - MIN_REPLICAS)) + SETTLED_S,
     )
     return subject, replace(traffic, shape="sawtooth", hold=120) if context.variant == "hasty" else traffic
-
-
-def _has_settled(samples: Sequence[WorkloadSample], peak_end: float, minimum: int = MIN_REPLICAS) -> bool:
-    """Return whether the service has been at its minimum for `SETTLED_S` since the end of the peak."""
-    since = samples[-1].at - SETTLED_S
-    recent = [sample for sample in samples if sample.at >= since]
-    return since >= peak_end and all(sample.desired_replicas == sample.total == minimum for sample in recent)
 
 
 def _wait_until_idle(context: LoadContext, subject: Workload, target_cores: float) -> None:
@@ -203,11 +203,19 @@ def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, 
     shrunk_at = track.first_time(peak_end + 1, lambda sample: sample.desired_replicas == sample.total == min_replicas)
     steps = len(track.scaling_steps(peak_end)) + (shrunk_at is None)  # one more is due
     waits = recording.scaling.until_decision(recording.scaling.down, steps)
-    if shrunk_at is None and ended - peak_end < evaluation.limit("shrunk", total_s(waits)):
+    if skipped_s := recording.values.get(scale_down_window.SKIPPED, 0):
+        window_s = recording.scaling.down.stabilization_window_s
+        description = (
+            f"the scale-down window was {window_s - skipped_s:g} s instead of {window_s:g} s after the peak, "
+            f"and the time to scale down is judged with the other {skipped_s:g} s added"
+        )
+        evaluation.add_figure(scale_down_window.SKIPPED, description, skipped_s, unit="s")
+    if shrunk_at is None and ended - peak_end + skipped_s < evaluation.limit("shrunk", total_s(waits)):
         description = f"the observation ended {ended - peak_end:.0f} s after the load, before it had to scale down"
         evaluation.add_figure("shrunk", description, None, total_s(waits), unit="s")
     else:
-        evaluation.add_duration("shrunk", f"it was back at {min_replicas} pods", peak_end, shrunk_at, waits)
+        event = f"{'with its real window, it would be' if skipped_s else 'it was'} back at {min_replicas} pods"
+        evaluation.add_duration("shrunk", event, peak_end - skipped_s, shrunk_at, waits)
         scaling_confirmation.evaluate(recording, evaluation, "down")
     evaluation.add_errors("error-ratio", track, peak_end, prefix="while it scaled down: ", ratio=True)
     _waive_accepted_errors(recording, evaluation, peak_end)

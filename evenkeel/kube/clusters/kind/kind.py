@@ -217,7 +217,7 @@ def _create_cluster(progress: ProgressCallback, addon_names: Sequence[str]) -> K
         )
         cluster = find(None, CONTEXT)
         progress("starting Prometheus and the add-ons")
-        _start_prometheus(cluster)
+        prometheus_server(cluster).start(CLUSTER_NAME)
         install(cluster, addon_names)
         _spread_dns(cluster)
     except BaseException:
@@ -255,11 +255,12 @@ def _engine_of(cluster: Cluster) -> engine.Engine:
     return found
 
 
-def _start_prometheus(cluster: Cluster) -> None:
+def prometheus_server(cluster: Cluster) -> prometheus.Server:
+    """Return the cluster's Prometheus, with a new token. Raises `ClusterError`."""
     container_engine = _engine_of(cluster)
     _kubectl(cluster, "apply", "-f", "-", stdin=prometheus.ROLES.read_text())
     token = _kubectl(cluster, "-n", "kube-system", "create", "token", prometheus.ACCOUNT, "--duration=8760h")
-    prometheus.start(container_engine, CLUSTER_NAME, cluster.nodes(), token.strip())
+    return prometheus.Server(container_engine, prometheus.container_name(CLUSTER_NAME), cluster.nodes(), token.strip())
 
 
 def _spread_dns(cluster: Cluster) -> None:

@@ -6,7 +6,9 @@ It is a container beside the nodes, so it keeps scraping when they lose power. I
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import shlex
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -64,21 +66,51 @@ def configuration(nodes: Sequence[Node], token: str) -> dict[str, Any]:
     }
 
 
-def start(engine: Engine, cluster_name: str, nodes: Sequence[Node], token: str) -> None:
-    """Start Prometheus in kind's network, and publish its port on loopback.
+@dataclass(frozen=True, repr=False)
+class Server:
+    """The container of this `name`. `token` is a bearer token of `ACCOUNT`. Its methods raise `ClusterError`."""
 
-    Raises:
-        ClusterError: The image cannot be pulled, or the container does not start.
-    """
-    name = container_name(cluster_name)
-    engine.run(
-        *("create", f"--name={name}", "--network=kind", f"--label=io.x-k8s.kind.cluster={cluster_name}"),
-        *(f"--publish=127.0.0.1::{PORT}", PROMETHEUS_IMAGE),
-        timeout_s=PULL_TIMEOUT_S,
-    )
-    with TemporaryDirectory() as private_directory:
-        file = Path(private_directory, "prometheus.yml")
-        file.write_text(yaml.safe_dump(configuration(nodes, token)))
-        file.chmod(0o644)  # the container's user is not the file's owner
-        engine.run("cp", str(file), f"{name}:/etc/prometheus/prometheus.yml")
-    engine.run("start", name, timeout_s=PULL_TIMEOUT_S)
+    engine: Engine
+    name: str
+    nodes: Sequence[Node]
+    token: str
+
+    def start(self, cluster_name: str) -> None:
+        """Start Prometheus in kind's network, and publish its port on loopback."""
+        self.engine.run(
+            *("create", f"--name={self.name}", "--network=kind", f"--label=io.x-k8s.kind.cluster={cluster_name}"),
+            *(f"--publish=127.0.0.1::{PORT}", PROMETHEUS_IMAGE),
+            timeout_s=PULL_TIMEOUT_S,
+        )
+        self._write_configuration(())
+        self.engine.run("start", self.name, timeout_s=PULL_TIMEOUT_S)
+
+    def route_to_pods(self, networks: Mapping[str, str]) -> None:
+        """Let it reach pods as the nodes do, so that no scrape needs the API. `networks` has each node's pod CIDR."""
+        routes = (["ip", "route", "replace", networks[node.name], "via", node.address] for node in self.nodes)
+        node_image = self.engine.run("inspect", "--format={{.Config.Image}}", self.nodes[0].name).strip()  # it has `ip`
+        self.engine.run(
+            *("run", "--rm", f"--network=container:{self.name}", "--cap-add=NET_ADMIN", "--entrypoint=sh", node_image),
+            *("-c", " && ".join(map(shlex.join, routes))),
+            timeout_s=PULL_TIMEOUT_S,
+        )
+
+    def discovery(self, role: str) -> list[dict[str, Any]]:
+        """Return `kubernetes_sd_configs` that outlast a control-plane node. Prometheus merges equal targets."""
+        access = {"authorization": {"credentials": self.token}, "tls_config": {"insecure_skip_verify": True}}
+        servers = (node.address for node in self.nodes if node.role == CONTROL_PLANE)
+        return [{"role": role, "api_server": f"https://{server}:{_API_SERVER_PORT}", **access} for server in servers]
+
+    def reload(self, jobs: Sequence[Mapping[str, Any]]) -> None:
+        """Ask it to run these scrape jobs beside those of the cluster. It ignores the request if one is invalid."""
+        self._write_configuration(jobs)
+        self.engine.run("kill", "--signal=HUP", self.name)
+
+    def _write_configuration(self, jobs: Sequence[Mapping[str, Any]]) -> None:
+        content = configuration(self.nodes, self.token)
+        content["scrape_configs"] += jobs
+        with TemporaryDirectory() as private_directory:
+            file = Path(private_directory, "prometheus.yml")
+            file.write_text(yaml.safe_dump(content))
+            file.chmod(0o644)  # the container's user is not the file's owner
+            self.engine.run("cp", str(file), f"{self.name}:/etc/prometheus/prometheus.yml", timeout_s=PULL_TIMEOUT_S)

@@ -1,4 +1,4 @@
-# The account with which the Prometheus beside the nodes reads the metrics of API servers and kubelets.
+# The account with which the Prometheus beside the nodes reads the metrics of API servers and kubelets, and finds pods.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: evenkeel-prometheus, namespace: kube-system}
@@ -8,6 +8,7 @@ kind: ClusterRole
 metadata: {name: evenkeel-prometheus}
 rules:
   - {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
+  - {apiGroups: [""], resources: [pods, services, endpoints], verbs: [list, watch]}
   - {nonResourceURLs: [/metrics/slis], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,0 +1,248 @@
+"""Drives the user's autoscaler: adds Locust's users until it scales up, and removes them once the new pods serve."""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from statistics import fmean
+
+from evenkeel.base import progress
+from evenkeel.base.profile.fields import MAX_LOCUST_USERS
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.load import own_service, scale_down_window, scaling_confirmation
+from evenkeel.chaos.load.context import LoadContext, NotApplicableError
+from evenkeel.chaos.load.load_block import LoadTestError
+from evenkeel.chaos.load.recording import ServiceRecording
+from evenkeel.chaos.load.sampler import Workload, WorkloadSample
+from evenkeel.chaos.load.scaling_objectives import total_s
+from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
+from evenkeel.chaos.load.traffic import MAX_DURATION_S, RunningTraffic, Traffic
+from evenkeel.kube.objects.metrics import PodMetrics
+from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
+from evenkeel.kube.objects.workload import Deployment
+from evenkeel.kube.rest import RestError, resource_path
+from evenkeel.kube.snapshot.usage import WHOLE_POD
+from evenkeel.kube.snapshot.views.control_plane import duration_s
+from evenkeel.kube.snapshot.views.usage import millicores
+from evenkeel.kube.unstructured import parse_time
+from evenkeel.model.simulation.builders.scaling import cpu_targets
+
+# As multiples of the autoscaler's CPU target.
+TOLERATED_USAGE = 1.1  # up to which an autoscaler does nothing
+CLEAR_USAGE = 1.25  # from which it must act
+WANTED_USAGE = 1.5
+
+MIN_GROWTH = 1.1
+MAX_GROWTH = 10.0
+MAX_GENERATOR_CORES = 0.7  # Locust is one process, and shares its machine with the nodes
+STEPS = 3  # the changes of the replicas that the traffic leaves time for, in each direction
+POLL_S = 2.0
+WARMUP_S = 6
+START_TIMEOUT_S = 60.0
+SERVING_S = 15.0  # for which all pods must have been Ready at the peak
+SETTLED_S = 20.0  # at the minimum: the removed pods end, Prometheus notices, and the autoscaler decides again
+FAILED_BELOW_TARGET = "failed-below-target"  # the requests that failed at the rates that were too low
+
+
+class Surge:
+    """One rise and fall of the load on a Deployment that `context` samples. Locust runs until the context stops.
+
+    Raises:
+        NotApplicableError: Requests can't drive its autoscaler.
+    """
+
+    def __init__(self, context: LoadContext, subject: Workload, latency_target_s: float) -> None:
+        self._context, self._subject, self._latency_target_s = context, subject, latency_target_s
+        scaler = context.rest.get(subject.scaler_path, HorizontalPodAutoscaler)
+        self._deployment = context.rest.get(subject.deployment_path, Deployment)
+        self._targets = dict(cpu_targets(scaler, self._deployment.spec.template.spec))
+        self._minimum = scaler.min_replicas
+        self._samples = context.samplers[subject.deployment].samples
+        if any(not str(metric.get("type")).endswith("Resource") for metric in scaler.spec.metrics or ()):
+            raise NotApplicableError("it needs a metrics adapter")
+        if not self._targets:
+            raise NotApplicableError("it has no CPU target")
+        if scaler.min_replicas == scaler.max_replicas:
+            raise NotApplicableError("its minReplicas and maxReplicas are equal")
+
+    def run(self) -> float:
+        """Drive the autoscaler up and down, and return the monotonic time at which the peak began.
+
+        Raises:
+            NotApplicableError: No request is known to reach the Deployment.
+            LoadTestError: The service is not idle, does not respond, or stays below its target.
+        """
+        context = self._context
+        locust, peak_start = self._reach_target()
+        progress.report(f"watching {self._subject} scale up")
+        context.values["hold_s"] = self._hold(locust, peak_start) - peak_start
+        locust.set_users(1)
+        progress.report(f"watching {self._subject} scale down")
+        context.values[scale_down_window.SKIPPED] = self._wait_for_minimum()
+        if self._has_scaled() and (self._usage() or 0.0) * self._latest().ready > self._minimum:
+            raise LoadTestError(
+                f"one user alone keeps {self._subject} above its minimum; "
+                "choose a cheaper request, give the user a wait_time, or raise the CPU requests"
+            )
+        return peak_start
+
+    def _reach_target(self) -> tuple[RunningTraffic, float]:
+        context = self._context
+        candidates = list(own_service.candidates(context, self._deployment))
+        if not candidates:
+            raise NotApplicableError("give its Service an HTTP request under `probes` in the policy, or add `traffic`")
+        self._wait_until_idle()
+        shortfalls = []
+        for traffic in candidates:
+            locust = self._start(traffic)
+            working_since = time.monotonic()
+            if traffic is candidates[0]:
+                context.on_baseline()
+            peak_start = self._add_users(locust)
+            below = (second for second in locust.seconds() if working_since <= second.t < (peak_start or math.inf) - 1)
+            failed = sum(second.failed for second in below)
+            context.values[FAILED_BELOW_TARGET] = context.values.get(FAILED_BELOW_TARGET, 0) + failed
+            if peak_start is not None:
+                context.mark("load", f"{locust.level} instead of 1", at=peak_start)
+                return locust, peak_start
+            shortfalls.append(f"{locust.level} used only {self._usage() or 0:.0%} of the CPU target")
+            locust.stop()
+        failures = context.values[FAILED_BELOW_TARGET]
+        is_unrelated = candidates[0].locustfile is not None and not failures
+        raise (NotApplicableError if is_unrelated else LoadTestError)(
+            f"{' and '.join(shortfalls)}, and {failures:g} requests failed; "
+            "put a costlier request under `probes`, or lower the CPU request for this test"
+        )
+
+    def _wait_until_idle(self) -> None:
+        progress.report(f"waiting until {self._subject} is idle")
+        # Without metrics, the test shows that the autoscaler does not react.
+        _wait(lambda: (usage := self._usage()) is not None and usage < TOLERATED_USAGE, 2 * self._decision_s)
+        if self._has_scaled():  # by the start of its pods, or by the test of another autoscaler
+            self._wait_for_minimum()
+        scaling_confirmation.wait_for_removed_pods(self._context, self._subject)
+
+    def _start(self, traffic: Traffic) -> RunningTraffic:
+        locust = self._context.start_traffic(self._subject.deployment, traffic)
+
+        def works() -> bool:
+            return len(locust.seconds()) >= WARMUP_S and (recent := _recent(locust)).ok > 0 and not recent.failed
+
+        if not _wait(works, START_TIMEOUT_S):
+            locust.stop()
+            problem = locust.failure or ", ".join(sum_stats(locust.seconds()).errors) or "none has ended"
+            raise LoadTestError(f"requests to {self._subject} fail without load ({problem}); check the {traffic.user}")
+        return locust
+
+    def _add_users(self, locust: RunningTraffic) -> float | None:
+        """Return when the load reached a level at which the autoscaler must act, or None if Locust can't get there."""
+        if self._has_scaled():
+            raise LoadTestError(f"{self._subject} is above its minimum without load; raise its CPU requests")
+        users: int | None = self._first_users(locust)
+        while users is not None:
+            locust.set_users(users)
+            progress.report(f"loading {self._subject} with {locust.level}")
+            raised_at = time.monotonic()
+            self._wait_for_decision()
+            usage, generator_cores = self._usage(), fmean(second.cpu for second in locust.seconds()[-WARMUP_S:])
+            if self._has_scaled() or usage is None or usage >= CLEAR_USAGE:
+                return raised_at
+            users = next_users(users, usage, generator_cores)
+        return None
+
+    def _first_users(self, locust: RunningTraffic) -> int:
+        """A request rarely uses more CPU time than it lasts, so its latency gives a rate that is no overload."""
+        if locust.traffic.locustfile is not None:
+            return locust.traffic.locustfile.users
+        wanted_cores = WANTED_USAGE * self._minimum * min(self._targets.values()) / 1000
+        rate = wanted_cores / (_recent(locust).quantile(0.5) or math.inf)
+        return max(2, min(round(rate), MAX_LOCUST_USERS // 4))
+
+    def _wait_for_decision(self) -> None:
+        """Wait until the autoscaler acts, or until metrics of the new load show that it won't."""
+        since = time.time() + POLL_S  # when the new users run
+
+        def is_decided() -> bool:
+            return self._has_scaled() or ((usage := self._usage(since)) is not None and usage < TOLERATED_USAGE)
+
+        _wait(is_decided, self._decision_s)
+
+    def _hold(self, locust: RunningTraffic, peak_start: float) -> float:
+        """Wait until the new pods serve with a normal latency, or should have. Return when the peak ends."""
+        deadline = peak_start + total_s(self._context.scaling.until_ready(STEPS)) + SERVING_S
+        for _ in attempts(deadline - time.monotonic(), POLL_S):
+            end = time.monotonic() - 1  # Locust has not yet reported the last second
+            recent = [sample for sample in self._samples if sample.at >= end - SERVING_S and not sample.read_error]
+            if recent and all(sample.ready == sample.desired_replicas != self._minimum for sample in recent):
+                track = ServiceRecording(name="", seconds=locust.seconds())
+                if track.latency_recovery_time(peak_start, end, self._latency_target_s) is not None:
+                    return end
+        return time.monotonic()
+
+    def _wait_for_minimum(self) -> float:
+        """Wait until the service has scaled down, or should have. Return the seconds that a shorter window saved."""
+        scaling, since = self._context.scaling, time.monotonic()
+        with scale_down_window.shortened(self._context, self._subject) as skipped_s:
+            within_s = total_s(scaling.until_decision(scaling.down, STEPS)) - skipped_s + SETTLED_S
+            _wait(lambda: has_settled(self._samples, since, self._minimum), min(within_s, MAX_DURATION_S))
+        return skipped_s
+
+    def _usage(self, since: float = 0.0) -> float | None:
+        """Return the CPU usage of the Ready pods as a multiple of the target, if all was measured after a Unix time."""
+        ready = {pod.name for pod in self._latest().pods if pod.ready and not pod.terminating}
+        pods = []
+        with suppress(RestError):
+            path = resource_path("metrics.k8s.io/v1beta1/pods", self._subject.namespace)
+            pods = [pod for pod in self._context.rest.items(path, _TimedPodMetrics) if pod.name in ready]
+        if not pods or any(pod.measured_since < since for pod in pods):
+            return None
+        targets = ((container, target) for container, target in self._targets.items() if target)
+        return max((fmean(pod.cpu_of(name) for pod in pods) / target for name, target in targets), default=None)
+
+    @property
+    def _decision_s(self) -> float:
+        return total_s(self._context.scaling.until_decision(self._context.scaling.up))
+
+    def _latest(self) -> WorkloadSample:
+        return next((sample for sample in reversed(self._samples) if not sample.read_error), WorkloadSample(at=0.0))
+
+    def _has_scaled(self) -> bool:
+        return (self._latest().desired_replicas or 0) > self._minimum
+
+
+class _TimedPodMetrics(PodMetrics):
+    timestamp: str = ""
+
+    @property
+    def measured_since(self) -> float:
+        end = parse_time(self.timestamp)
+        return end.timestamp() - (duration_s(self.window) or 0.0) if end else 0.0
+
+    def cpu_of(self, name: str) -> float:
+        """Return the millicores of a container, or of the `WHOLE_POD`."""
+        containers = (container for container in self.containers or () if name in (WHOLE_POD, container.name))
+        return sum(millicores(container.usage.cpu) for container in containers)
+
+
+def next_users(users: int, usage: float, generator_cores: float) -> int | None:
+    """Return the users to try after `users` have caused `usage` times the target, or None if Locust is at its limit."""
+    growth = 1 / max(1 / MAX_GROWTH, usage / WANTED_USAGE, generator_cores / MAX_GENERATOR_CORES)
+    more = min(MAX_LOCUST_USERS, math.ceil(users * growth))
+    return more if more >= users * MIN_GROWTH else None
+
+
+def has_settled(samples: Sequence[WorkloadSample], peak_end: float, minimum: int) -> bool:
+    """Return whether the service has been at its minimum for `SETTLED_S` since the end of the peak."""
+    since = samples[-1].at - SETTLED_S
+    recent = [sample for sample in samples if sample.at >= since]
+    return since >= peak_end and all(sample.desired_replicas == sample.total == minimum for sample in recent)
+
+
+def _wait(condition: Callable[[], bool], within_s: float) -> bool:
+    return any(condition() for _ in attempts(within_s, POLL_S))
+
+
+def _recent(locust: RunningTraffic) -> TrafficStats:
+    return sum_stats(locust.seconds()[-WARMUP_S:])

@@ -1,0 +1,176 @@
+"""Stands in for the Prometheus Operator on kind: it accepts the operator's objects, and configures Prometheus once."""
+
+from __future__ import annotations
+
+import base64
+import re
+import time
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
+from typing import Any
+
+from evenkeel.audit.lifecycle.monitoring import Monitor
+from evenkeel.base import progress
+from evenkeel.base.profile.fields import MonitoringServer
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.wording import count, join_truncated
+from evenkeel.chaos.scraping import jobs
+from evenkeel.chaos.scraping.jobs import Job, UnsupportedError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.kind import kind
+from evenkeel.kube.clusters.kind.prometheus import Server
+from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.observability import MONITORING, PodMonitor, ServiceMonitor
+from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
+from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.unstructured import mapping, mappings, text
+from evenkeel.sources.model import Document
+
+KINDS = ("ServiceMonitor", "PodMonitor", "PrometheusRule", "Probe")  # the last two are accepted, but have no effect
+PROPAGATION_S = 2.0  # for the other API servers to serve a new kind too
+RELOAD_TIMEOUT_S = 10.0
+TARGETS_TIMEOUT_S = 30.0
+_KNOWN_ERROR = re.compile(r"HTTP status \d+|connection refused|connection reset|deadline exceeded|no route to host")
+"""Matches what may be shown of a scrape's error, the rest of which may quote its query or the response."""
+
+
+def definitions(documents: Sequence[Document]) -> list[dict[str, Any]]:
+    """Return CRDs without a schema for the `KINDS`, if the documents use any, but for those that they bring along.
+
+    Charts are rendered as if the cluster had these, so the documents include what depends on `.Capabilities`.
+    """
+    if not any(document.group == MONITORING and document.kind in KINDS for document in documents):
+        return []
+    own = {document.name for document in documents if document.kind == "CustomResourceDefinition"}
+    return [definition for definition in map(_definition, KINDS) if definition["metadata"]["name"] not in own]
+
+
+def _definition(name: str) -> dict[str, Any]:
+    plural = f"{name.lower()}s"
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    return {
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": f"{plural}.{MONITORING}"},
+        "spec": {
+            "group": MONITORING,
+            "scope": "Namespaced",
+            "names": {"kind": name, "plural": plural},
+            "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}],
+        },
+    }
+
+
+def define_kinds(cluster: Cluster, documents: Sequence[Document]) -> None:
+    """Create the `definitions`, and wait until Helm can discover them. Raises `RestError`."""
+    rest, missing = Rest.for_cluster(cluster), definitions(documents)
+    for definition in missing:
+        rest.post("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)
+    for _ in attempts(TARGETS_TIMEOUT_S, every_s=1.0) if missing else ():
+        if len(mappings(rest.find(f"/apis/{MONITORING}/v1", dict), "resources")) >= len(missing):
+            time.sleep(PROPAGATION_S)
+            return
+
+
+def start_scraping(cluster: Cluster) -> Iterator[str]:
+    """Let Prometheus scrape what is installed, and yield sentences on what it does and does not scrape.
+
+    A failure is only reported, because faults can be measured without these series.
+    """
+    rest = Rest.for_cluster(cluster)
+    try:
+        found, problems = _find_jobs(rest)
+        yield from problems
+        if not found:
+            yield "Prometheus scrapes only the cluster: the application has no usable annotation or monitor."
+            return
+        progress.report("letting Prometheus scrape the application")
+        server = kind.prometheus_server(cluster)
+        pod_networks = {node.name: node.spec.pod_cidr for node in rest.items("/api/v1/nodes", Node)}
+        server.route_to_pods(pod_networks)
+        networks = [*pod_networks.values(), *(node.address for node in server.nodes)]
+        client = Prometheus(MonitoringServer(url=cluster.external_urls().prometheus or ""))
+        loaded = _load(server, client, [job.configuration(server.discovery(job.role), networks) for job in found])
+        yield from (_not_scraped(job.name, "its settings are invalid") for job in found if job.name not in loaded)
+        yield from _describe(_first_scrapes(client, loaded))
+    except (ClusterError, PrometheusError) as error:
+        yield _not_scraped("the application", error)
+
+
+def _find_jobs(rest: Rest) -> tuple[list[Job], list[str]]:
+    found, problems = [], []
+    for name in ("pod", "service"):
+        objects = rest.items(f"/api/v1/{name}s", Object)
+        annotated = {item.namespace for item in objects if item.annotations.get(jobs.SCRAPE_ANNOTATION) == "true"}
+        if namespaces := annotated - {"kube-system"}:
+            found.append(jobs.of_annotations(name, namespaces))
+    monitors: list[Monitor] = [
+        *rest.readable_items(f"/apis/{MONITORING}/v1/servicemonitors", ServiceMonitor),
+        *rest.readable_items(f"/apis/{MONITORING}/v1/podmonitors", PodMonitor),
+    ]
+    for monitor in monitors:
+        for name in jobs.endpoints(monitor):
+            try:
+                found.append(jobs.of_monitor(monitor, name, partial(_read_secret, rest, monitor.namespace)))
+            except UnsupportedError as error:
+                problems.append(_not_scraped(name, error))
+    return found, problems
+
+
+def _read_secret(rest: Rest, namespace: str, selector: Mapping[str, Any]) -> str:
+    name, key = text(selector, "name"), text(selector, "key")
+    data = mapping(name and rest.find(resource_path("secrets", namespace, name), dict), "data")
+    if key not in data:
+        raise UnsupportedError(f"there is no Secret {name!r} with the key {key!r}; add it to `kind.prerequisites`")
+    return base64.b64decode(data[key]).decode(errors="replace")
+
+
+def _load(server: Server, client: Prometheus, configurations: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Load the jobs that Prometheus accepts, and return their names. One invalid job makes it refuse a whole file."""
+
+    def accepts(tried: Sequence[Mapping[str, Any]]) -> bool:
+        server.reload(tried)
+        return any(tried[-1]["job_name"] in client.scrape_pools() for _ in attempts(RELOAD_TIMEOUT_S, every_s=0.5))
+
+    accepted = list(configurations) if accepts(configurations) else []
+    for job in () if accepted else configurations:
+        if accepts([*accepted, job]):
+            accepted.append(job)
+    return [job["job_name"] for job in accepted]
+
+
+def _first_scrapes(client: Prometheus, names: Sequence[str]) -> dict[str, list[dict[str, Any]]]:
+    """Wait until each job has targets, and they are up. Return the targets by job."""
+    for _ in attempts(TARGETS_TIMEOUT_S, every_s=1.0):
+        active = client.active_targets()
+        by_job = {name: [target for target in active if target["scrapePool"] == name] for name in names}
+        if all({target["health"] for target in targets} == {"up"} for targets in by_job.values()):
+            break
+    return by_job
+
+
+def _describe(by_job: Mapping[str, Sequence[Mapping[str, Any]]]) -> Iterator[str]:
+    jobs_by_url = defaultdict(set)
+    for name, targets in by_job.items():
+        if not targets:
+            yield _not_scraped(name, "it has no target within the cluster; check its selector and its port")
+        down = defaultdict(list)
+        for target in targets:
+            if target["health"] == "up":
+                jobs_by_url[target["scrapeUrl"]].add(name)
+            else:
+                error = _KNOWN_ERROR.search(target["lastError"])
+                down[error[0] if error else "no usable response"].append(target["labels"].get("pod", "a target"))
+        for reason, pods in down.items():
+            advice = "check its port, path and credentials, and the NetworkPolicies"
+            yield _not_scraped(f"{join_truncated(pods)} for {name}", f"{reason}; {advice}")
+    if jobs_by_url:
+        yield f"Prometheus scrapes {count(len(jobs_by_url), 'target')} of the application every {jobs.INTERVAL_S} s."
+    if overlapping := sorted({name for names in jobs_by_url.values() if len(names) > 1 for name in names}):
+        yield f"{join_truncated(overlapping)} scrape the same pods, so a sum must select one `job`."
+
+
+def _not_scraped(subject: str, reason: object) -> str:
+    return f"Prometheus does not scrape {subject}: {reason}."
