@@ -166,18 +166,22 @@ class Installer:
         return startup.read(self._rest)
 
 
-def admit_clients(rest: Rest) -> list[str]:
-    """Let Evenkeel's clients through all NetworkPolicies, and return the names of those. Raises `RestError`.
+def admit_clients(rest: Rest, scrapers: Collection[str]) -> list[str]:
+    """Let Evenkeel's clients, and the IP addresses `scrapers`, through all NetworkPolicies. Return the policies' names.
 
     What comes through an API server's proxy or a node port has the address of a node. So has a pod in the host's
     network, which must not gain access: if the application has one, the workers are not admitted.
+
+    Raises:
+        RestError: A request failed.
     """
     resource = f"{network_policy.API_VERSION}/networkpolicies"
     policies = rest.items(f"/apis/{resource}", NetworkPolicy)
     pods = rest.items("/api/v1/pods", Pod)
     hosts = {pod.spec.node_name for pod in pods if pod.spec.host_network and pod.namespace != "kube-system"}
     nodes = [node for node in rest.items("/api/v1/nodes", Node) if node.control_plane or not hosts]
-    for manifest in network_policy.exemptions(policies, [node.address for node in nodes if node.name not in hosts]):
+    addresses = [*scrapers, *(node.address for node in nodes if node.name not in hosts)]
+    for manifest in network_policy.exemptions(policies, addresses):
         # The repository may already have a policy of that name, from the advice for a real cluster.
         metadata = {"generateName": f"{manifest['metadata']['name']}-"}
         rest.post(resource_path(resource, manifest["metadata"]["namespace"]), manifest | {"metadata": metadata})

@@ -18,6 +18,10 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.probes import user_probes
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.load import own_service, surge
+from evenkeel.chaos.load.scale_down_window import SHORT_WINDOW_S
+from evenkeel.chaos.load.scaling_objectives import ScalingRules, ScalingSettings, total_s
+from evenkeel.chaos.load.scenarios.autoscaling import ONLY_DEPLOYMENTS
 from evenkeel.chaos.prove import estimation, experiments
 from evenkeel.chaos.prove.model import Application, Plan, Service, hits_nodes
 from evenkeel.chaos.prove.planner import Constraints, make_plan
@@ -29,24 +33,26 @@ from evenkeel.kube.clusters.kind import kind, machine
 from evenkeel.kube.clusters.kind.size import Size
 from evenkeel.kube.clusters.nodes import engine
 from evenkeel.kube.objects import networking
+from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.workloads import all_workloads
 from evenkeel.model.scheduling.pods import PodInfo
+from evenkeel.report.matrix import format_estimate
 from evenkeel.report.plan import untested_lines
 from evenkeel.sources.declared.installation import Installation
 
 SOME_NODE = "(chosen in the run)"
 FROM_MANIFESTS = (
     "This plan is from the manifests. The run adds the calls that it observes, and repeats a fault that shows a "
-    "weakness. Creating the cluster and installing take further time."
+    "weakness. Creating the cluster, installing, and pods that start slowly take further time."
 )
 
 
 @dataclass(frozen=True)
 class Preview:
-    """A run of the environment `name`, with the user's tests in `suites`."""
+    """A run of the environment in `settings`, with the user's tests in `suites`."""
 
-    name: str
+    settings: Settings
     installation: Installation
     policy: Profile
     size: Size
@@ -109,12 +115,15 @@ class Preview:
         workloads = all_workloads(dataclasses.replace(self.installation, steps=()).snapshot())
         references = {workload.reference for workload in workloads}
         wider = Scope(namespaces=sorted({*scope.namespaces, *(workload.namespace for workload in workloads)}))
-        settings = Settings(cluster=on_kind.KIND, environment=self.name)
-        whole = estimation.of_snapshot(self._snapshot, self._profile, settings, wider).application
-        prerequisites = {name: service for name, service in whole.services.items() if references.intersection(service.row.workloads)}
+        whole = estimation.of_snapshot(self._snapshot, self._profile, self.settings, wider).application
+        prerequisites = {
+            name: service for name, service in whole.services.items() if references.intersection(service.row.workloads)
+        }
         services = {name: _as_on_kind(service) for name, service in whole.services.items() if name not in prerequisites}
         calls = [call for call in whole.calls if call.caller in services]
-        return dataclasses.replace(whole, services=services, prerequisites=prerequisites, calls=calls, zones={SOME_NODE: SOME_NODE})
+        return dataclasses.replace(
+            whole, services=services, prerequisites=prerequisites, calls=calls, zones={SOME_NODE: SOME_NODE}
+        )
 
     @cached_property
     def _snapshot(self) -> Snapshot:
@@ -128,14 +137,18 @@ class Preview:
     def _services(self) -> dict[str, networking.Service]:
         return {"/".join(service.key): service for service in self._snapshot.list_objects(networking.Service)}
 
+    @property
+    def _locustfile(self) -> str:
+        return self.settings.locustfile or self._profile.traffic.locustfile
+
     def _check_policy(self) -> None:
         profile = self._profile
         for key, probes in profile.probes.items():
             if key in self._services:
                 user_probes.check_definitions(key, probes, self._services[key])
-        for file in (*(journey.partition("::")[0] for journey in profile.journeys), profile.traffic.locustfile):
+        for file in (*(journey.partition("::")[0] for journey in profile.journeys), self._locustfile):
             if file and not Path(file).exists():
-                raise ValueError(f"the policy names {file}, but there is no such file; correct its path")
+                raise ValueError(f"there is no journey or locustfile {file}; correct its path")
 
     def _requested_memory_bytes(self) -> int:
         return sum(
@@ -143,16 +156,35 @@ class Preview:
             for workload in all_workloads(self._snapshot)
         )
 
-    def _further_tests(self) -> Iterator[str]:
+    def _autoscalers(self) -> Iterator[tuple[str, str]]:
+        """Yield each workload with an autoscaler, and why no load test would drive that, if none would."""
         for workload in all_workloads(self._snapshot):
-            if workload.autoscaler is not None and workload.namespace in self.installation.namespaces:
-                yield f"Before the faults, a load test drives the autoscaler of {workload.reference}."
+            if workload.autoscaler is None or workload.namespace not in self.installation.namespaces:
+                continue
+            probes = (
+                probe for service in workload.services for probe in self._profile.probes.get("/".join(service.key), ())
+            )
+            if workload.kind != "Deployment" or not isinstance(workload.autoscaler, HorizontalPodAutoscaler):
+                yield workload.reference, ONLY_DEPLOYMENTS
+            elif self._locustfile or any(map(own_service.is_http, probes)):
+                yield workload.reference, surge.unsupported_reason(workload.autoscaler, workload.spec)
+            else:
+                yield workload.reference, own_service.NO_TRAFFIC
+
+    def _further_tests(self) -> Iterator[str]:
+        if driven := [workload for workload, reason in self._autoscalers() if not reason]:
+            scaling = ScalingSettings(down=ScalingRules(SHORT_WINDOW_S))
+            duration = format_estimate(
+                len(driven) * (total_s(scaling.until_ready()) + total_s(scaling.until_decision(scaling.down)))
+            )
+            yield f"Before the faults, Locust drives the autoscaler of {join_truncated(driven)}, in about {duration}."
         if self.suites:
             yield f"After the faults, your tests in {join_truncated(list(map(str, self.suites)))} run."
 
     def _omissions(self) -> Iterator[str]:
         for step in (*self.installation.prerequisites, *self.installation.steps):
             yield from (f"{gap.name}: {gap.reason}" for gap in step.gaps)
+        yield from (f"the autoscaler of {workload}: {reason}" for workload, reason in self._autoscalers() if reason)
         if jobs := [document.name for document in self.installation.documents if document.kind == "CronJob"]:
             yield f"the CronJobs {join_truncated(jobs)}"
         if absent := sorted(self._profile.probes.keys() - self._services.keys()):

@@ -25,7 +25,7 @@ from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, worst_exit_code
-from evenkeel.base.wording import join_truncated
+from evenkeel.base.wording import join_truncated, printable
 from evenkeel.chaos.context.settings import Settings, option_names
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.installer import Installer, admit_clients
@@ -33,8 +33,10 @@ from evenkeel.chaos.prove import estimation
 from evenkeel.chaos.prove.plan_run import ENDING_ERRORS, PlanRun
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.safety import interrupt
+from evenkeel.chaos.scraping import monitors
 from evenkeel.cli import (
     audit_output,
+    environment_gaps,
     environment_preview,
     environment_results,
     options,
@@ -59,7 +61,7 @@ from evenkeel.report.writer import RunWriter
 from evenkeel.sources.declared import declaration as declarations
 from evenkeel.sources.declared import installation
 from evenkeel.sources.declared.installation import Installation
-from evenkeel.sources.model import SourceError
+from evenkeel.sources.model import Document, SourceError
 from evenkeel.sources.selection import SelectionError, select_names
 
 AUTOSCALER_CONTROL = "ELA-13"
@@ -90,7 +92,8 @@ def execute(request: Request) -> int:
         name, planned = _plan(request, policy)
     size = dataclasses.replace(request.size, has_prerequisite_node=planned.needs_prerequisite_node)
     request = dataclasses.replace(request, size=size)
-    preview = environment_preview.Preview(name, planned, policy, size, request.custom_suites, request.only_suites)
+    settings = Settings(cluster=on_kind.KIND, environment=name, locustfile=str(request.values["locustfile"] or ""))
+    preview = environment_preview.Preview(settings, planned, policy, size, request.custom_suites, request.only_suites)
     with exit_on_error(ProviderUnavailableError, ClusterError, OSError, LimitError, ValueError):
         for line in preview.check(verbose=request.dry_run):
             _say(line)
@@ -144,6 +147,7 @@ class _EnvironmentRun:
     _outcomes: list[tuple[int, str]] = field(default_factory=list)
     _obstacles: Sequence[Obstacle] = ()
     _notes: list[str] = field(default_factory=list)
+    _autoscalers: Sequence[Document] = ()
 
     def execute(self, audit: model.Run) -> int:
         run = self.writer.run
@@ -155,6 +159,7 @@ class _EnvironmentRun:
         if ignored := on_kind.ignored(self.policy):
             self._note(f"Not used on kind, because they refer to real systems: {', '.join(ignored)}.")
         try:
+            self._autoscalers = installation.autoscalers(self.installation, self.name)
             with (
                 interrupt.graceful_shutdown(),
                 progress.reporting_to(partial(_say, hanging=6)),
@@ -172,20 +177,22 @@ class _EnvironmentRun:
         return self._conclude([row.name for row in rows_of(audit) if not (row.shared or row.gap)])
 
     def _install(self, cluster: kind.KindCluster) -> None:
-        steps = [*self.installation.prerequisites, *self.installation.steps]
         rest = Rest.for_cluster(cluster)
         nodes_by_image = self.installation.nodes_by_image(rest.items("/api/v1/nodes", Node))
         local = kind.load_local_images(cluster, nodes_by_image, progress.report)
         self._notes += [f"Images from this machine: {join_truncated(local)}."] if local else []
-        if jobs := [each.name for step in steps for each in step.documents if each.kind == "CronJob"]:
+        if jobs := [document.name for document in self.installation.documents if document.kind == "CronJob"]:
             self._notes.append(f"CronJobs are not tested, nor whether they can start: {join_truncated(jobs)}.")
         installer = Installer(self.installation, cluster, local, lambda each: _say(f"Can't start: {each}"))
+        monitors.define_kinds(cluster, self.installation.documents)
         self._obstacles = installer.install()
-        if policies := admit_clients(rest):
+        if policies := admit_clients(rest, kind.prometheus_addresses(cluster)):
             self._note(
                 f"Only the audit shows whether NetworkPolicy {join_truncated(policies)} admits your users: "
- "Evenkeel's own clients are exempt."
+                "Evenkeel's own clients are exempt."
             )
+        for remark in monitors.start_scraping(cluster):
+            self._note(remark)
         self.writer.run.controls.append(environment_results.start_control(self._obstacles))
         if self._obstacles:
             self._outcomes.append((EXIT_NOTHING_EVALUATED, "not all of the environment has started"))
@@ -247,11 +254,8 @@ class _EnvironmentRun:
 
     def _drive_autoscalers(self, values: Mapping[str, Any]) -> None:
         self._run_suites("the load test", {**values, "controls": AUTOSCALER_CONTROL}, ["elasticity"])
-        loads = self.writer.run.loads
-        left_out = [each for each in loads if each.verdict is model.Verdict.NOT_APPLICABLE]
-        for each in left_out:
-            self._note(f"No load was sent to {each.target}: {each.reason}.")
-        self.writer.run.loads = [each for each in loads if each not in left_out]
+        for remark in environment_gaps.shortened_windows(self.writer.run.loads):
+            self._note(remark)
 
     def _prove(self, settings: Settings, scope: Scope) -> None:
         try:
@@ -294,7 +298,18 @@ class _EnvironmentRun:
         self._outcomes.append((code, f"{title}: {outcome}"))
         self.writer.save()
 
+    def _add_gaps(self) -> None:
+        run = self.writer.run
+        for remark in environment_gaps.excused_objectives(run.experiments):
+            self._note(remark)
+        if unjudged := environment_gaps.unjudged_objectives(self.policy.objectives, run.experiments):
+            self._outcomes.append((EXIT_NOTHING_EVALUATED, "not every objective could be judged"))
+        gaps = [*environment_gaps.undriven_autoscalers(self._autoscalers, run.loads), *unjudged]
+        run.plan = replace(run.plan or PlanResult(), gaps=gaps)
+        run.loads = [load for load in run.loads if load.verdict is not model.Verdict.NOT_APPLICABLE]
+
     def _conclude(self, declared: Sequence[str]) -> int:
+        self._add_gaps()
         run = self.writer.run
         code = worst_exit_code(code for code, _ in self._outcomes)
         reasons = "; ".join(reason for each, reason in self._outcomes if each)
@@ -307,6 +322,8 @@ class _EnvironmentRun:
         self.writer.finish(model.State.INTERRUPTED if code == EXIT_INTERRUPTED else model.State.FINISHED, code)
         typer.echo(f"\n{audit_output.summary([run], show_all=self.request.show_all, all_command='The report')}")
         found = weaknesses.of_run(run)
+        if found.untested and not self.request.show_all:
+            typer.echo(wrap_to_terminal("\n  ".join(["Not tested:", *map(printable, found.untested)]), hanging=3))
         if found.to_fix:
             typer.echo("To accept a weakness for now, add it below `findings:` in the baseline:")
             typer.echo("\n".join(map(found.baseline_line, found.to_fix)))

@@ -41,9 +41,7 @@ def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespace
     return Application(
         max_starts=max(1, min(MAX_TARGETS, round(STARTS_PER_CPU * min(cpus, default=1)))),
         services={
-            row.name: _service(row, backends[row.name])
-            if row.name in backends
-            else Service(row=row, replicas=0)
+            row.name: _service(row, backends[row.name]) if row.name in backends else Service(row=row, replicas=0)
             for row in rows  # a Service that selects nothing has a row, but no backend
         },
         prerequisites={
@@ -88,7 +86,8 @@ def _service(row: Row, backend: Backend) -> Service:
         digest=next((workload_digest(workload.spec) for workload in backend.workloads), ""),
         labels=next((workload.labels for workload in backend.workloads), {}),
         reads_secrets=any(each.kind is Secret for workload in backend.workloads for each in references(workload)),
-        has_data_volume=any(pod.info.claims for pod in ready) or any(
+        has_data_volume=any(pod.info.claims for pod in ready)
+        or any(
             volume.persistent_volume_claim or volume.ephemeral or volume.empty_dir or volume.host_path
             for volume in volumes
         ),

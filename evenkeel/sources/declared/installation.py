@@ -17,6 +17,7 @@ from evenkeel.kube.node_matching import matches_node_affinity, tolerates
 from evenkeel.kube.objects.cluster import PREREQUISITE_LABEL, Node, Taint
 from evenkeel.kube.objects.pod import PodSpec
 from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.operators import KINDS_WITHOUT_PODS
 from evenkeel.kube.unstructured import mappings, text
 from evenkeel.sources import helm
 from evenkeel.sources.declared import rendering
@@ -29,6 +30,7 @@ from evenkeel.sources.reconcile import is_installer
 DEFAULT_NAMESPACE = "default"
 _CONTAINER_FIELDS = ("containers", "initContainers")
 _PLACEMENT_FIELDS = ("nodeName", "nodeSelector", "affinity", "tolerations")
+AUTOSCALER_KINDS = ("HorizontalPodAutoscaler", "VerticalPodAutoscaler", "ScaledObject", "ScaledJob")
 
 
 @dataclass(frozen=True)
@@ -94,8 +96,12 @@ class Installation:
             for image in step.images:
                 found[image].update(node.name for node in nodes if node.is_for_prerequisites)
             # An operator or a webhook may put its own image into the application's pods.
-            is_operator = step.has_webhook or any(document.kind == "CustomResourceDefinition" for document in step.documents)
-            elsewhere += [document for document in step.documents if is_operator or document.kind in ("DaemonSet", "CronJob")]
+            is_operator = step.has_webhook or any(
+                document.kind == "CustomResourceDefinition" for document in step.documents
+            )
+            elsewhere += [
+                document for document in step.documents if is_operator or document.kind in ("DaemonSet", "CronJob")
+            ]
         for document in elsewhere:
             for key, container, parent in _with_image(document.content):
                 # A custom resource has its tolerations beside the image, if anywhere.
@@ -149,6 +155,17 @@ def plan(declaration: Declaration, name: str, in_scope: Callable[[str], bool] = 
     return Installation(declaration, prerequisites, steps, namespaces)
 
 
+def autoscalers(planned: Installation, name: str) -> list[Document]:
+    """Return the autoscalers of an environment, also those that its settings for kind leave out.
+
+    It raises like `plan`.
+    """
+    documents = [document for step in planned.steps for document in step.documents]
+    if not planned.declaration.environments[name].sources[0].dump:
+        documents += rendering.documents(planned.declaration, name).documents
+    return [document for document in documents if document.kind in AUTOSCALER_KINDS]
+
+
 def undeclared_services(declaration: Declaration, services: Collection[str]) -> list[str]:
     """Return those of these NAMESPACE/NAME that no environment has. It raises like `plan`."""
     left = set(services)
@@ -161,7 +178,7 @@ def undeclared_services(declaration: Declaration, services: Collection[str]) -> 
 
 def _namespaces(steps: Sequence[Step], prerequisites: Sequence[Step]) -> set[str]:
     """Return those with containers, and those in which an operator may start some for a custom resource."""
-    documents = [document for each in steps for document in each.documents]
+    documents = [document for each in steps for document in each.documents if document.kind not in KINDS_WITHOUT_PODS]
     custom = {each.namespace for each in documents if "." in each.group and not each.group.endswith(".k8s.io")}
     custom -= {"", *(each.namespace for step in prerequisites for each in step.documents if each.kind != "Secret")}
     return custom | {each.namespace or DEFAULT_NAMESPACE for each in documents if any(containers(each.content))}

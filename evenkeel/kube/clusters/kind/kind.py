@@ -253,7 +253,7 @@ def _create_cluster(progress: ProgressCallback, addon_names: Sequence[str], size
     _create_nodes(size, output)
     cluster = find(None, CONTEXT)
     progress("starting Prometheus and the add-ons")
-    _start_prometheus(cluster)
+    prometheus_server(cluster).start(CLUSTER_NAME)
     install(cluster, addon_names)
     _spread_dns(cluster)
     return cluster
@@ -304,11 +304,18 @@ def _engine_of(cluster: Cluster) -> engine.Engine:
     return found
 
 
-def _start_prometheus(cluster: Cluster) -> None:
+def prometheus_server(cluster: Cluster) -> prometheus.Server:
+    """Return the cluster's Prometheus, with a new token. Raises `ClusterError`."""
     container_engine = _engine_of(cluster)
     _kubectl(cluster, "apply", "-f", "-", stdin=prometheus.ROLES.read_text())
     token = _kubectl(cluster, "-n", "kube-system", "create", "token", prometheus.ACCOUNT, "--duration=8760h")
-    prometheus.start(container_engine, CLUSTER_NAME, cluster.nodes(), token.strip())
+    return prometheus.Server(container_engine, prometheus.container_name(CLUSTER_NAME), cluster.nodes(), token.strip())
+
+
+def prometheus_addresses(cluster: Cluster) -> set[str]:
+    """Return the IP addresses from which the cluster's Prometheus scrapes. Raises `ClusterError`."""
+    name = prometheus.container_name(CLUSTER_NAME)
+    return _engine_of(cluster).containers([name])[name].addresses
 
 
 def _spread_dns(cluster: Cluster) -> None:

@@ -57,4 +57,6 @@ class Size:
         control_planes = [node for node in nodes if node["role"] == CONTROL_PLANE]
         workers = [node for node in nodes if node["role"] != CONTROL_PLANE]
         further = [prerequisites.NODE] if self.has_prerequisite_node else []
-        return settings + key + yaml.safe_dump(control_planes[: self.control_planes] + workers[: self.workers] + further)
+        return (
+            settings + key + yaml.safe_dump(control_planes[: self.control_planes] + workers[: self.workers] + further)
+        )
