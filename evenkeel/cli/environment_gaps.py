@@ -7,12 +7,12 @@ from collections.abc import Iterator, Sequence
 from evenkeel.base.profile.fields import Objective
 from evenkeel.base.result.loads import Load
 from evenkeel.base.result.model import Check, Experiment, Verdict
-from evenkeel.base.wording import count
 from evenkeel.chaos.clients.traffic.objectives import CHECK_NAME
 from evenkeel.chaos.load import scale_down_window
 from evenkeel.chaos.load.scenario import PROBES_VARIANT
 from evenkeel.chaos.load.scenarios.autoscaling import ONLY_DEPLOYMENTS
 from evenkeel.kube.unstructured import text
+from evenkeel.report.wording import count
 from evenkeel.sources.declared.installation import DEFAULT_NAMESPACE
 from evenkeel.sources.model import Document
 

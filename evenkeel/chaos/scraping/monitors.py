@@ -14,7 +14,7 @@ from evenkeel.audit.lifecycle.monitoring import Monitor
 from evenkeel.base import progress
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.base.wording import count, join_truncated
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.scraping import jobs
 from evenkeel.chaos.scraping.jobs import Job, UnsupportedError
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
@@ -26,6 +26,7 @@ from evenkeel.kube.objects.observability import MONITORING, PodMonitor, ServiceM
 from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.unstructured import mapping, mappings, text
+from evenkeel.report.wording import count
 from evenkeel.sources.model import Document
 
 KINDS = ("ServiceMonitor", "PodMonitor", "PrometheusRule", "Probe")  # the last two are accepted, but have no effect

@@ -42,7 +42,7 @@ class Autoscaler:
     """Scales from one pod to two above the target, and back only while its window is short."""
 
     def __init__(self, api: SimulatedCluster, service: LocalServer) -> None:
-        self.api, self.service, self.otherwise = api, service, api._respond
+        self.service, self.otherwise = service, api._respond
         self.counts = [(0.0, 0)]
         metric = {"type": "Resource", "resource": {"name": "cpu", "target": {"averageValue": f"{TARGET}m"}}}
         self.spec: dict[str, Any] = {"minReplicas": 1, "maxReplicas": 2, "metrics": [metric]}
@@ -57,16 +57,24 @@ class Autoscaler:
     def respond(self, method: str, path: str, query: dict[str, list[str]], body: Any) -> tuple[int, Any]:
         self.counts.append((now := time.monotonic(), len(self.service.heads)))
         rate = self.counts[-1][1] - max(count for at, count in self.counts if at <= now - 1)
-        deployment = self.api.objects[DEPLOYMENT]["spec"]
+        _, deployment = self.otherwise("GET", DEPLOYMENT, {}, None)
+        if path == DEPLOYMENT and self.replicas:
+            spec = {"replicas": self.replicas}
+            return 200, deployment | {"spec": deployment["spec"] | spec}
+        if path.endswith("/reference/services"):
+            metadata = {"namespace": "reference", "name": "web"}
+            return 200, {
+                "items": [{"metadata": metadata, "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}}]
+            }
         if path.startswith(SCALERS):
             merge(self.spec, body["spec"] if method == "PATCH" else {})
             is_large = rate > 1.1 * TARGET or (self.replicas == 2 and self.window_s == 600)
-            deployment["replicas"] = self.replicas = 1 + is_large
+            self.replicas = 1 + is_large
             scaler = {"metadata": {"name": "web"}, "spec": self.spec, "status": {"desiredReplicas": self.replicas}}
             return 200, {"items": [scaler]} if path == SCALERS else scaler
         pods = [pod("reference", f"web-{number}", "worker-1") for number in range(self.replicas)]
         for item in pods:
-            item["metadata"]["labels"] = deployment["selector"]["matchLabels"]
+            item["metadata"]["labels"] = deployment["spec"]["selector"]["matchLabels"]
             item |= {"timestamp": datetime.now(UTC).isoformat(), "window": "2s"}
             item["containers"] = [{"usage": {"cpu": f"{rate}m"}}]
         if pods and (path == PODS or "metrics.k8s.io/v1beta1/namespaces" in path):
