@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from evenkeel.base.result.impact import NEGLIGIBLE_OUTAGE_S
+from evenkeel.base.result.impact import MIN_FAILED_REQUESTS, NEGLIGIBLE_OUTAGE_S
 from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target, parse_timestamp
 
@@ -23,12 +23,14 @@ def allow_for(history: History, target: Target) -> Target:
     if not history.times.skipped_s or target.kind.startswith("api-"):
         return target
     evicted, lifted = map(history.clock.to_unix_time, (history.times.evicted_early, history.times.rollback_started))
-    failed_s = sum(
-        window.duration_s
+    windows = [
+        window
         for window in target.outage_windows
         if evicted < parse_timestamp(window.end) and parse_timestamp(window.start) < lifted
-    )
-    if failed_s <= NEGLIGIBLE_OUTAGE_S:
+    ]
+    if sum(window.failed for window in windows) < MIN_FAILED_REQUESTS:
+        return target
+    if parse_timestamp(windows[-1].end) - parse_timestamp(windows[0].start) <= NEGLIGIBLE_OUTAGE_S:
         return target
     if target.verdict == PASS:
         reason = f"it failed after an early eviction, and might have for {history.times.skipped_s:.0f} s more"

@@ -10,12 +10,14 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.result.model import Window
+from evenkeel.chaos.checks.early_eviction import allow_for
 from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove.eviction_wait import UNREACHABLE, EvictionWait
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from tests.chaos.replay.record import unpack
@@ -48,21 +50,33 @@ def test_pods_are_evicted_early_only_without_an_outage_or_a_toleration_of_their_
     assert (run.times.skipped_s, rest.delete_by_uid.call_count) == (skipped_s, bool(skipped_s))
 
 
-def judged(directory: Path, evicted_after_s: float) -> Result:
-    """Judge the recorded power cut as if its pods had been evicted early, so long after the injection."""
+def evicted_early(directory: Path, evicted_after_s: float) -> History:
+    """Return the recorded power cut as if its pods had been evicted early, so long after the injection."""
     unpack("faults", directory)
     [file] = directory.glob(f"node-power-cut*{history_file.SUFFIX}")
     history: History = history_file.load(file)
     times = replace(history.times, evicted_early=history.times.injected + evicted_after_s, skipped_s=280)
     history_file.save(replace(history, times=times), file)
-    return judge(history_file.load(file), history.policy).result()
+    history = history_file.load(file)
+    return history
 
 
-def test_what_follows_an_early_eviction_counts_the_skipped_seconds_or_is_unknown(tmp_path: Path) -> None:
-    before, after = judged(tmp_path / "late", 1000), judged(tmp_path / "early", 1)
+def test_a_step_after_an_early_eviction_counts_the_skipped_seconds(tmp_path: Path) -> None:
+    histories = evicted_early(tmp_path / "late", 1000), evicted_early(tmp_path / "early", 1)
+    before, after = (judge(history, history.policy).result() for history in histories)
     real, counted = (
         check for result in (before, after) for check in result.checks if check.name == "replacement-ready"
     )
     assert (before.verdict, counted.verdict) == (PASS, FAIL)
     assert counted.seconds == pytest.approx((real.seconds or 0) + 280)
-    assert {target.verdict for target in after.targets if target.cut_short} == {UNKNOWN}
+
+
+@pytest.mark.parametrize(("evicted_after_s", "verdict"), [(1, UNKNOWN), (4, PASS)])
+def test_an_outage_that_the_early_eviction_may_have_ended_is_unknown(
+    tmp_path: Path, evicted_after_s: float, verdict: Verdict
+) -> None:
+    history = evicted_early(tmp_path, evicted_after_s)
+    start, end = (history.clock.format_timestamp(history.times.injected + seconds) for seconds in (0, 3))
+    target = next(target for target in judge(history, history.policy).measured.targets if target.kind == "app")
+    target = replace(target, outage_windows=[Window(start=start, end=end, duration_s=3, failed=60)])
+    assert allow_for(history, target).verdict is verdict
