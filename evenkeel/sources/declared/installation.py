@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
@@ -79,7 +80,7 @@ class Installation:
     def snapshot(self) -> Snapshot:
         """Return the objects as they are rendered for kind."""
         repository = self.declaration.repository
-        copies = [Document(dict(document.content), document.location) for document in self.documents]
+        copies = [Document(copy.deepcopy(document.content), document.location) for document in self.documents]
         rendered = Rendered(documents=helm.in_namespace(copies, DEFAULT_NAMESPACE))
         return assemble("", [Part(repository, repository.root, rendered)]).snapshot
 

@@ -57,8 +57,8 @@ def evicted_early(directory: Path, evicted_after_s: float) -> History:
     history: History = history_file.load(file)
     times = replace(history.times, evicted_early=history.times.injected + evicted_after_s, skipped_s=280)
     history_file.save(replace(history, times=times), file)
-    history = history_file.load(file)
-    return history
+    saved: History = history_file.load(file)
+    return saved
 
 
 def test_a_step_after_an_early_eviction_counts_the_skipped_seconds(tmp_path: Path) -> None:
