@@ -7,18 +7,22 @@ import re
 import subprocess  # noqa: TID251 - Helm runs beside the watch, and needs the cluster
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 
 from evenkeel.base import progress
 from evenkeel.base.inputs import programs
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.probes import network_policy
 from evenkeel.kube.clusters.cluster import Cluster
-from evenkeel.kube.clusters.kind import startup
+from evenkeel.kube.clusters.kind import prerequisites, startup
 from evenkeel.kube.clusters.kind.kind import kubectl
 from evenkeel.kube.clusters.kind.startup import Cause, Obstacle
-from evenkeel.kube.rest import Rest, RestError
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.policy import NetworkPolicy
+from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.sources import helm, redaction, sandbox, subcharts
 from evenkeel.sources.declared.installation import Installation, Step, pod_containers
 from evenkeel.sources.model import Document, Manifest
@@ -53,16 +57,21 @@ class Installer:
             ClusterError: The cluster does not respond.
             SourceError: Helm is not installed.
         """
-        prerequisites, steps = self.installation.prerequisites, self.installation.steps
+        with prerequisites.on_their_node(self._rest) if self.installation.needs_prerequisite_node else nullcontext():
+            obstacles = [found for step in self.installation.prerequisites for found in self._start([step])]
+        obstacles += self._start(self.installation.steps)
+        return [*self._watch.obstacles(), *obstacles]
+
+    def _start(self, steps: Sequence[Step]) -> list[Obstacle]:
         obstacles = []
-        for step in (*prerequisites, *steps):
+        for step in steps:
             progress.report(f"installing {step.name}")
             for obstacle in self._install(step):
                 obstacles.append(obstacle)
                 self.announce(obstacle)
-            if step in prerequisites or step.has_webhook or step is steps[-1]:
+            if step.has_webhook or step is steps[-1]:
                 self._wait()
-        return [*self._watch.obstacles(), *obstacles]
+        return obstacles
 
     def _install(self, step: Step) -> Iterator[Obstacle]:
         yield from (Obstacle(gap.name, Cause.NOT_RENDERED, gap.reason) for gap in step.gaps)
@@ -155,6 +164,28 @@ class Installer:
             with suppress(RestError):
                 return startup.read(self._rest)
         return startup.read(self._rest)
+
+
+def admit_clients(rest: Rest, scrapers: Collection[str]) -> list[str]:
+    """Let Evenkeel's clients, and the IP addresses `scrapers`, through all NetworkPolicies. Return the policies' names.
+
+    What comes through an API server's proxy or a node port has the address of a node. So has a pod in the host's
+    network, which must not gain access: if the application has one, the workers are not admitted.
+
+    Raises:
+        RestError: A request failed.
+    """
+    resource = f"{network_policy.API_VERSION}/networkpolicies"
+    policies = rest.items(f"/apis/{resource}", NetworkPolicy)
+    pods = rest.items("/api/v1/pods", Pod)
+    hosts = {pod.spec.node_name for pod in pods if pod.spec.host_network and pod.namespace != "kube-system"}
+    nodes = [node for node in rest.items("/api/v1/nodes", Node) if node.control_plane or not hosts]
+    addresses = [*scrapers, *(node.address for node in nodes if node.name not in hosts)]
+    for manifest in network_policy.exemptions(policies, addresses):
+        # The repository may already have a policy of that name, from the advice for a real cluster.
+        metadata = {"generateName": f"{manifest['metadata']['name']}-"}
+        rest.post(resource_path(resource, manifest["metadata"]["namespace"]), manifest | {"metadata": metadata})
+    return ["/".join(policy.key) for policy in policies]
 
 
 def _namespaces_to_create(step: Step) -> Iterator[Manifest]:

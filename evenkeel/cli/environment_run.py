@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import shutil
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -24,30 +25,43 @@ from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, worst_exit_code
-from evenkeel.base.wording import join_truncated
+from evenkeel.base.wording import join_truncated, printable
 from evenkeel.chaos.context.settings import Settings, option_names
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.installer import Installer
+from evenkeel.chaos.installer import Installer, admit_clients
 from evenkeel.chaos.prove import estimation
 from evenkeel.chaos.prove.plan_run import ENDING_ERRORS, PlanRun
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.safety import interrupt
-from evenkeel.cli import audit_output, environment_results, options, prove_runner, run_session, suite_runner
+from evenkeel.chaos.scraping import monitors
+from evenkeel.cli import (
+    audit_output,
+    environment_gaps,
+    environment_preview,
+    environment_results,
+    options,
+    prove_runner,
+    run_session,
+    suite_runner,
+)
 from evenkeel.cli.disruption import build_settings
 from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
 from evenkeel.cli.report_paths import run_directory
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.kind import kind
+from evenkeel.kube.clusters.kind.size import Size
 from evenkeel.kube.clusters.kind.startup import Obstacle
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.rest import Rest
 from evenkeel.report import origin, runs, weaknesses, wording
 from evenkeel.report.environments import rows_of
 from evenkeel.report.writer import RunWriter
 from evenkeel.sources.declared import declaration as declarations
 from evenkeel.sources.declared import installation
 from evenkeel.sources.declared.installation import Installation
-from evenkeel.sources.model import SourceError
+from evenkeel.sources.model import Document, SourceError
 from evenkeel.sources.selection import SelectionError, select_names
 
 AUTOSCALER_CONTROL = "ELA-13"
@@ -63,6 +77,9 @@ class Request:
     values: Mapping[str, Any]
     seconds: float
     custom_suites: Sequence[Path]
+    size: Size
+    dry_run: bool
+    only_suites: bool = False
     keep: bool
     show_all: bool
     run_dir: Path | None
@@ -73,9 +90,16 @@ def execute(request: Request) -> int:
     with exit_on_error(OSError, LimitError, SourceError, SelectionError, ProfileError):
         policy = profiles.load(on_kind.KIND, policy_file.find_for_cluster(request.values["policy"]))
         name, planned = _plan(request, policy)
-    with exit_on_error(ProviderUnavailableError, ClusterError):
-        kind.require_creatable()
+    size = dataclasses.replace(request.size, has_prerequisite_node=planned.needs_prerequisite_node)
+    request = dataclasses.replace(request, size=size)
+    settings = Settings(cluster=on_kind.KIND, environment=name, locustfile=str(request.values["locustfile"] or ""))
+    preview = environment_preview.Preview(settings, planned, policy, size, request.custom_suites, request.only_suites)
+    with exit_on_error(ProviderUnavailableError, ClusterError, OSError, LimitError, ValueError):
+        for line in preview.check(verbose=request.dry_run):
+            _say(line)
     audit = _audit(request)
+    if request.dry_run:
+        return preview.show(_scope(planned, size), request.seconds)
     since = Path(request.values["since"]) if request.values["since"] else None
     with exit_on_error(OSError, runs.NoRunError):
         provenance = origin.collect([HERE], request.values["approved_by"])
@@ -91,6 +115,11 @@ def _plan(request: Request, policy: Profile) -> tuple[str, Installation]:
     if others:
         exit_with_error(f"--environment selects {', '.join([name, *others])}; name one")
     return name, installation.plan(declaration, name, policy.for_manifests().in_scope)
+
+
+def _scope(planned: Installation, size: Size) -> Scope:
+    required = [scenario for scenario in REQUIRED_SCENARIOS if scenario not in size.untestable]
+    return Scope(namespaces=planned.namespaces, required=required, untestable=size.untestable)
 
 
 def _audit(request: Request) -> model.Run:
@@ -118,20 +147,25 @@ class _EnvironmentRun:
     _outcomes: list[tuple[int, str]] = field(default_factory=list)
     _obstacles: Sequence[Obstacle] = ()
     _notes: list[str] = field(default_factory=list)
+    _autoscalers: Sequence[Document] = ()
 
     def execute(self, audit: model.Run) -> int:
         run = self.writer.run
         run.cluster = model.Cluster(name=kind.CONTEXT, provider="kind", environment=self.name, declared=True)
         run.profile, run.strict, run.matrix = audit.profile, audit.strict, audit.matrix
-        self._add(audit, "the audit", audit.summary.exit_code or 0)
+        if not self.request.only_suites:
+            self._add(audit, "the audit", audit.summary.exit_code or 0)
         self.writer.mark_as_latest()
         if ignored := on_kind.ignored(self.policy):
             self._note(f"Not used on kind, because they refer to real systems: {', '.join(ignored)}.")
         try:
+            self._autoscalers = installation.autoscalers(self.installation, self.name)
             with (
                 interrupt.graceful_shutdown(),
                 progress.reporting_to(partial(_say, hanging=6)),
-                kind.new_cluster(self.request.keep, progress.report) as cluster,
+                kind.new_cluster(
+                    self.request.keep, progress.report, self.request.size, self.writer.directory
+                ) as cluster,
             ):
                 self._install(cluster)
                 self._test()
@@ -143,13 +177,22 @@ class _EnvironmentRun:
         return self._conclude([row.name for row in rows_of(audit) if not (row.shared or row.gap)])
 
     def _install(self, cluster: kind.KindCluster) -> None:
-        steps = [*self.installation.prerequisites, *self.installation.steps]
-        local = kind.load_local_images(cluster, {image for each in steps for image in each.images}, progress.report)
+        rest = Rest.for_cluster(cluster)
+        nodes_by_image = self.installation.nodes_by_image(rest.items("/api/v1/nodes", Node))
+        local = kind.load_local_images(cluster, nodes_by_image, progress.report)
         self._notes += [f"Images from this machine: {join_truncated(local)}."] if local else []
-        if jobs := [each.name for step in steps for each in step.documents if each.kind == "CronJob"]:
+        if jobs := [document.name for document in self.installation.documents if document.kind == "CronJob"]:
             self._notes.append(f"CronJobs are not tested, nor whether they can start: {join_truncated(jobs)}.")
         installer = Installer(self.installation, cluster, local, lambda each: _say(f"Can't start: {each}"))
+        monitors.define_kinds(cluster, self.installation.documents)
         self._obstacles = installer.install()
+        if policies := admit_clients(rest, kind.prometheus_addresses(cluster)):
+            self._note(
+                f"Only the audit shows whether NetworkPolicy {join_truncated(policies)} admits your users: "
+                "Evenkeel's own clients are exempt."
+            )
+        for remark in monitors.start_scraping(cluster):
+            self._note(remark)
         self.writer.run.controls.append(environment_results.start_control(self._obstacles))
         if self._obstacles:
             self._outcomes.append((EXIT_NOTHING_EVALUATED, "not all of the environment has started"))
@@ -165,7 +208,7 @@ class _EnvironmentRun:
             dependencies_file=values["dependencies"],
         )
         settings = replace(settings, environment=self.name)
-        scope = Scope(namespaces=self.installation.namespaces, required=REQUIRED_SCENARIOS)
+        scope = _scope(self.installation, self.request.size)
         running = self._survey(settings, scope)
         if not running:
             self._outcomes.append((EXIT_NOTHING_EVALUATED, "no service runs that a fault could test"))
@@ -174,8 +217,9 @@ class _EnvironmentRun:
         values |= {"controls": "", "since": ""}  # they are for the audit and the report
         if values["app"] == options.REFERENCE_APP:
             values["app"] = running[0]
-        self._drive_autoscalers(values)  # first, because the requests of the faults may scale a service up
-        self._prove(settings, scope)
+        if not self.request.only_suites:
+            self._drive_autoscalers(values)  # first, because the requests of the faults may scale a service up
+            self._prove(settings, scope)
         if self.request.custom_suites:
             progress.report("running your tests")
             self._run_suites("your tests", values, (), self.request.custom_suites)
@@ -210,11 +254,8 @@ class _EnvironmentRun:
 
     def _drive_autoscalers(self, values: Mapping[str, Any]) -> None:
         self._run_suites("the load test", {**values, "controls": AUTOSCALER_CONTROL}, ["elasticity"])
-        loads = self.writer.run.loads
-        left_out = [each for each in loads if each.verdict is model.Verdict.NOT_APPLICABLE]
-        for each in left_out:
-            self._note(f"No load was sent to {each.target}: {each.reason}.")
-        self.writer.run.loads = [each for each in loads if each not in left_out]
+        for remark in environment_gaps.shortened_windows(self.writer.run.loads):
+            self._note(remark)
 
     def _prove(self, settings: Settings, scope: Scope) -> None:
         try:
@@ -257,16 +298,32 @@ class _EnvironmentRun:
         self._outcomes.append((code, f"{title}: {outcome}"))
         self.writer.save()
 
+    def _add_gaps(self) -> None:
+        run = self.writer.run
+        for remark in environment_gaps.excused_objectives(run.experiments):
+            self._note(remark)
+        if unjudged := environment_gaps.unjudged_objectives(self.policy.objectives, run.experiments):
+            self._outcomes.append((EXIT_NOTHING_EVALUATED, "not every objective could be judged"))
+        gaps = [*environment_gaps.undriven_autoscalers(self._autoscalers, run.loads), *unjudged]
+        run.plan = replace(run.plan or PlanResult(), gaps=gaps)
+        run.loads = [load for load in run.loads if load.verdict is not model.Verdict.NOT_APPLICABLE]
+
     def _conclude(self, declared: Sequence[str]) -> int:
+        self._add_gaps()
         run = self.writer.run
         code = worst_exit_code(code for code, _ in self._outcomes)
         reasons = "; ".join(reason for each, reason in self._outcomes if each)
+        if not self.request.only_suites:
+            environment_results.mark_untestable(run, self.request.size.untestable)
+        self._notes += environment_results.eviction_notes(run)
         environment_results.complete(run, self._obstacles, self._notes, declared)
         if code not in (0, EXIT_FAILED, EXIT_INTERRUPTED) and not run.problems:
             run.problems.append(reasons)  # so that no report says PASS
         self.writer.finish(model.State.INTERRUPTED if code == EXIT_INTERRUPTED else model.State.FINISHED, code)
         typer.echo(f"\n{audit_output.summary([run], show_all=self.request.show_all, all_command='The report')}")
         found = weaknesses.of_run(run)
+        if found.untested and not self.request.show_all:
+            typer.echo(wrap_to_terminal("\n  ".join(["Not tested:", *map(printable, found.untested)]), hanging=3))
         if found.to_fix:
             typer.echo("To accept a weakness for now, add it below `findings:` in the baseline:")
             typer.echo("\n".join(map(found.baseline_line, found.to_fix)))

@@ -41,6 +41,9 @@ def run(
     owners: options.Owners = None,
     complete: Annotated[bool, options.suite_option("complete")] = False,
     custom_suites: options.Suites = None,
+    only_suites: Annotated[
+        bool, typer.Option("--only-suites", help="With --environment, install it and run only the tests of --suites.")
+    ] = False,
     timings: Annotated[str, options.suite_option("timings")] = "fast",
     keep: Annotated[bool, typer.Option("--keep", help="Keep the cluster running if this command started it.")] = False,
     show_all: options.ShowAll = False,
@@ -54,6 +57,16 @@ def run(
             f"default: {NAMESPACE_TIME}.",
         ),
     ] = "",
+    control_planes: Annotated[
+        int, typer.Option(metavar="N", help="With --environment, the control-plane nodes: 1 or 3.")
+    ] = 3,
+    workers: Annotated[int, typer.Option(metavar="N", help="With --environment, the workers: 1 to 3.")] = 3,
+    dry_run: Annotated[
+        bool,
+        typer.Option(
+            "--dry-run", help="With --environment, only check the input and this machine, and print the plan."
+        ),
+    ] = False,
     *,
     reader: environments.EnvironmentReader,
     suite_values: dict[str, Any],
@@ -70,22 +83,30 @@ def run(
     cluster_args = options.to_arguments(
         kubeconfig=kubeconfig, context=context, namespace=namespace, owner=owners, complete=complete
     )
+    if only_suites and not (reader.environment and custom_suites):
+        exit_with_error("--only-suites needs --environment NAME, and the tests as --suites PATH")
     if reader.environment:
         from evenkeel.cli import environment_run
+        from evenkeel.kube.clusters.kind.size import Size
 
-        _check_for_environment(cluster, cluster_args, allowed=suite_values["allow_disruption"])
+        with exit_on_error(ValueError):
+            size = Size(control_planes, workers)
+        _check_for_environment(cluster, cluster_args, allowed=suite_values["allow_disruption"] or dry_run)
         request = environment_run.Request(
             reader=reader,
             values=suite_values,
             seconds=to_seconds(time_limit or NAMESPACE_TIME, "--time"),
             custom_suites=custom_suites or (),
+            size=size,
+            dry_run=dry_run,
+            only_suites=only_suites,
             keep=keep,
             show_all=show_all,
             run_dir=run_dir,
         )
         raise typer.Exit(environment_run.execute(request))
-    if reader.has_options or time_limit:
-        exit_with_error("--time and the options for rendering need --environment NAME")
+    if reader.has_options or time_limit or dry_run or (control_planes, workers) != (3, 3):
+        exit_with_error("--time, --dry-run, and the options for nodes and for rendering need --environment NAME")
     with exit_on_error(ValueError):
         cluster = clusters.select(cluster, kubeconfig, context, fallback="lab")
     provider = clusters.provider(cluster)

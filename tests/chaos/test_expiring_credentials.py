@@ -72,11 +72,11 @@ def test_a_token_is_refreshed_before_it_expires(
 def test_a_token_that_stays_expired_is_not_an_outage(
     plugin_fails: bool, api: FakeApi, settings: Settings, plugin: Plugin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def expire(run: Any, clients: Any) -> None:
+    def expire(*arguments: Any) -> None:
         api.revoked.add("Bearer first")
         if plugin_fails:
             plugin.output.unlink()
-        observe(run, clients)
+        observe(*arguments)
 
     def log_in_and_clean_up(measurement: Measurement) -> None:
         api.revoked.clear()

@@ -20,8 +20,6 @@ from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.verdict import decide
 from evenkeel.chaos import installer
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.own_service import MAX_RATE, next_rate
 from evenkeel.cli.environment_results import complete, session_code
 from evenkeel.kube.clusters.kind import startup
 from evenkeel.kube.clusters.kind.startup import Cause
@@ -210,16 +208,15 @@ def test_a_namespace_outside_the_scope_is_not_tested(tmp_path: Path) -> None:
     assert installation.plan(declared, "staging", lambda namespace: namespace != "b").namespaces == ["a"]
 
 
-def test_the_rate_grows_towards_the_cpu_target_and_ends_at_its_limit() -> None:
-    assert [next_rate(10, 0.5), next_rate(10, 0), next_rate(100, 0.01)] == [30, 100, MAX_RATE]
-    with pytest.raises(LoadTestError):
-        next_rate(MAX_RATE, 0.5)
-
-
 def run(root: Path, arguments: str, clusters: str = "") -> tuple[int, list[str]]:
     """Run the command with a `kind` that lists these clusters and can't create one. Return the calls that it got."""
-    script = f'#!/bin/sh\necho "$1 $KUBECONFIG" >> {root}/calls\necho {clusters}\n[ "$1" != create ]\n'
-    files = {"bin/kind": script, "bin/docker": "", "calls": "", "k8s/web.yaml": ROBUST}
+    script = f"""#!/bin/sh
+        [ "$3" = --help ] && echo --retain && exit
+        echo "$* $KUBECONFIG" >> {root}/calls
+        [ "$1" = export ] && echo "too many open files, token=hunter2hunter2" > "$5/kubelet.log"
+        echo {clusters}
+        [ "$1" != create ]"""
+    files = {"bin/kind": script, "bin/docker": "#!/bin/sh\nexit 1", "calls": "", "k8s/web.yaml": ROBUST}
     plan(root, "{files: k8s}", files)
     for program in (root / "bin").iterdir():
         program.chmod(0o755)
@@ -234,6 +231,7 @@ def run(root: Path, arguments: str, clusters: str = "") -> tuple[int, list[str]]
     ("arguments", "clusters"),
     [
         (COMMAND, "evenkeel"),
+        (f"{COMMAND} --suites=k8s", ""),
         (f"{COMMAND} --context=kind-other", ""),
         (COMMAND.replace("=kind", "=kubeconfig"), ""),
         (COMMAND.replace("--allow-disruption", ""), ""),
@@ -249,4 +247,19 @@ def test_nothing_is_created_or_deleted_for_an_invalid_request(tmp_path: Path, ar
 def test_a_run_without_its_cluster_is_unknown_and_leaves_the_users_kubeconfig_alone(tmp_path: Path) -> None:
     code, calls = run(tmp_path, COMMAND, "other")
     assert (code, model.decode((tmp_path / "out/run.json").read_bytes()).summary.verdict) == (5, Verdict.UNKNOWN)
-    assert [each.split()[0] for each in calls if "users-own" not in each] == ["get", "create", "delete"]
+    assert [each.split()[0] for each in calls if "users-own" not in each] == ["get", "create", "export", "delete"]
+
+
+@pytest.mark.integration
+def test_a_cluster_that_does_not_start_is_kept_with_its_redacted_logs(tmp_path: Path) -> None:
+    _, calls = run(tmp_path, f"{COMMAND} --keep")
+    assert [call.split()[0] for call in calls if "--retain" in call or call.startswith("delete")] == ["create"]
+    log = (tmp_path / "out/kind-logs/kubelet.log").read_text()
+    assert "open files" in log
+    assert "hunter2" not in log
+
+
+@pytest.mark.integration
+def test_a_dry_run_needs_no_permission_and_creates_nothing(tmp_path: Path) -> None:
+    assert run(tmp_path, COMMAND.replace("--allow-disruption", "--dry-run")) == (0, ["get clusters users-own"])
+    assert not (tmp_path / "out").exists()

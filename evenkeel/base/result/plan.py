@@ -19,6 +19,7 @@ class Stage(StrEnum):
     SLOW = "slow"
     GONE = "gone"  # a pod disappears without closing its connections, and its replacement has another address
     AWAY_AT_START = "away-at-start"  # its Service has no endpoint while a pod of the caller starts
+    RESTARTED = "restarted"  # in the place of `gone` for a prerequisite on kind: its container restarts in its pod
 
 
 class Subject(Struct, frozen=True, omit_defaults=True):
@@ -118,6 +119,7 @@ class PlanResult(Struct, kw_only=True, frozen=True):
 
     tested: list[Tested] = []
     untested: list[Untested] = []
+    gaps: Annotated[list[str], Meta(description="the autoscalers and objectives that were not tested, and why")] = []
     services: list[ServiceResult] = []
     weaknesses: Annotated[list[Weakness], Meta(description="those that a repetition of the fault confirmed")] = []
     unconfirmed: Annotated[list[Weakness], Meta(description="those that were seen once")] = []

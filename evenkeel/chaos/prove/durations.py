@@ -11,6 +11,7 @@ from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.prove.model import Application, PlannedFault, Service
 from evenkeel.chaos.prove.trial import STEADY_S
+from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S
 
 OVERHEAD_S = 5.0
 """The assumed time for the preflight, the health checks and the evaluation."""
@@ -22,6 +23,10 @@ NODE_RETURN_S = 30.0
 """The assumed time from powering a node on until it is Ready and its pods report their status."""
 RESPOND_WITHIN_S = 25.0
 """How long a service may keep failing in a cluster that is healthy again, before it counts as not recovering."""
+STEADY_BEFORE_EVICTION_S = 20.0
+"""How long all requests must succeed after a failed node was tainted, before its pods may be evicted early."""
+LONG_BASELINE_S = 20.0
+"""How long requests must succeed undisturbed, so that a few failures are not taken for noise."""
 MIN_OBSERVATION_S = 10.0
 MAX_NODE_OBSERVATION_S = 460.0  # as in the faults that cut the power of a worker or a zone
 MAX_CONTROL_PLANE_OBSERVATION_S = 90.0
@@ -42,6 +47,8 @@ def with_duration(application: Application, fault: PlannedFault, slowdown: float
     broken = [application.services[name] for name in broken_callers(application, fault)]
     seconds += max((caller.replicas * max(caller.start_s, caller.stop_s) for caller in broken), default=0.0)
     outage_s = max((inf if each is None else each for each in _outages_s(application, fault)), default=0.0)
+    if application.may_evict_early(fault) and outage_s < DEFAULT_TOLERATION_S < recovery_s:
+        seconds -= (DEFAULT_TOLERATION_S - STEADY_BEFORE_EVICTION_S) * slowdown
     return replace(fault, outage_s=outage_s, recovery_s=recovery_s, seconds=seconds)
 
 
@@ -72,7 +79,7 @@ def withdrawal_s(application: Application, services: Collection[str]) -> float:
 
 def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
     """Return the services that are known not to recover from the fault."""
-    if fault.kind is Stage.SILENT:
+    if fault.kind in (Stage.SILENT, Stage.RESTARTED):
         return {subject.service for subject in fault.subjects if application.call(subject).breaks_caller}
     if fault.kind in (Stage.SLOW, Stage.AWAY_AT_START):
         return set()
@@ -102,6 +109,8 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
     if fault.kind is Stage.AWAY_AT_START:
         patches_s = withdrawal_s(application, application.called_services(fault)) + 2.0 * len(fault.targets)
         return max(_away_s(application, subject) for subject in fault.subjects), patches_s
+    if fault.kind is Stage.RESTARTED:
+        return MIN_OBSERVATION_S + application.prerequisites[fault.targets[0]].start_s, 0.0
     outages_s = _outages_s(application, fault)
     outage_s = max((seconds for seconds in outages_s if seconds is not None), default=0.0)
     hit = [application.services[name] for target in fault.targets for name in application.origins(fault, target)]

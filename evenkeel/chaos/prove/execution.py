@@ -24,13 +24,14 @@ from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.block_clients import BlockClients, ClusterProbes, Probes
-from evenkeel.chaos.experiment.measuring import metrics
+from evenkeel.chaos.experiment.measuring import metrics, own_traffic
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove import control_group, durations, experiments, services
-from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S, WATCH_S
+from evenkeel.chaos.prove.durations import LONG_BASELINE_S, RESPOND_WITHIN_S, WATCH_S
+from evenkeel.chaos.prove.eviction_wait import EvictionWait
 from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.fault_history import has_lasting_damage
 from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
@@ -41,9 +42,9 @@ from evenkeel.chaos.result import checked
 from evenkeel.kube.clusters.cluster import ClusterError
 
 BASELINE_TIMEOUT_S = 20.0
-LONG_BASELINE_S = 20.0
 POLL_S = 0.2
 PAUSE_POLL_S = 0.5
+NOT_BACK = "the prerequisite was not Ready again after its restart; run with --keep, and read its logs"
 UNFINISHED = "the rollout did not finish in time; see why its new pods are not Ready"
 
 
@@ -55,13 +56,18 @@ class UnmeasuredError(Exception):
         self.subjects = subjects
 
 
-class _CpuReadings(BlockClients):
-    """Shows whether a fault without probes of its own has overloaded the nodes' machine."""
+class _Readings(BlockClients):
+    """Reads the objectives for a fault without probes of its own, and whether it has overloaded the nodes' machine."""
 
     def start(self) -> None:
+        own_traffic.start_objectives(self.run, self.measurement)
         self.measurement.read_cpu_usage(self.run)
 
-    read_evidence = start
+    def after_recovery(self) -> None:
+        own_traffic.finish(self.measurement, self.run.times.injected, self.run.clock.now())
+
+    def read_evidence(self) -> None:
+        self.measurement.read_cpu_usage(self.run)
 
 
 @dataclass
@@ -176,10 +182,11 @@ class Executor:
     ) -> tuple[list[Block], list[str]]:
         """Return the closed blocks, and the targets whose calls were never made."""
         outermost, *inner = experiments.prepare(application, fault, settings, remaining_s)
-        beside_traffic = ClusterProbes if fault.hits_nodes else _CpuReadings
+        beside_traffic = ClusterProbes if fault.hits_nodes else _Readings
         blocks = [self._block(outermost, Probes if experiments.needs_own_probes(fault, settings) else beside_traffic)]
         blocks += [self._block(prepared, BlockClients, is_inner=True) for prepared in inner]
         unused: list[str] = []
+        skip_wait = self._eviction_wait(blocks[0]).poll if application.may_evict_early(fault) else None
         with ExitStack() as stack:
             if fault.kind is Stage.SLOW:
                 stack.enter_context(self.traffic.doubled([subject.service for subject in fault.subjects]))
@@ -193,12 +200,24 @@ class Executor:
                 _hold(block, block.run.times.injection_finished + fault.recovery_s)
                 unused = _unused(block, fault)
             else:
-                block.wait_for_recovery()
+                block.wait_for_recovery(skip_wait)
                 if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or block.clients.has_limits):
                     block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
+                if fault.kind is Stage.RESTARTED and not block.run.recovered:
+                    block.run.problems.append(NOT_BACK)
+                    block.run.cut_short = True  # its callers are not to blame
                 if fault.kind in (Scenario.ROLLOUT, Scenario.DRAIN):
                     self.pause_before_rollback(block, application, fault)
         return blocks, unused
+
+    def _eviction_wait(self, block: Block) -> EvictionWait:
+        """Call it before the injection: the clients that are steady then must become so again."""
+
+        def steady_clients() -> set[str]:
+            return {requests.name for requests in self.traffic.requests() if requests.is_steady}
+
+        before = steady_clients()
+        return EvictionWait(block.run, lambda: block.clients.status.have_recovered() and before <= steady_clients())
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:
         """Wait until no proxy or resolver can lead a starting pod to these Services."""

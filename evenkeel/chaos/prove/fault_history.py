@@ -12,17 +12,21 @@ from msgspec import Struct, structs
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.model import RECOVERY_CHECK
+from evenkeel.base.result.plan import Stage
 from evenkeel.chaos.checks.history import History, SavedCalls
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.outage_limit import with_new_limits
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.probes.service_requests import until_timeout
-from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.history.calls import CallHistory
 from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.trial import STEADY_S, Sighting, Trial
 from evenkeel.chaos.result import Check, Result, Target
+
+CALLER_KIND = "caller"
+"""The kind of the requests during the restart of a prerequisite. Unlike `app`, it fills no cell."""
 
 
 class SavedTrial(Struct, frozen=True):
@@ -86,12 +90,13 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
         has_own_requests = outermost.probes.since < inf and outermost.applications
         shown = [] if trial is None or has_own_requests else targets(self.application, trial, outermost.clock)
         conclusion = judge(outermost, policy, shown)
-        checks = conclusion.record.checks
-        if trial is not None and has_lasting_damage(self.application, trial):
-            checks = tuple(
-                structs.replace(check, affects_verdict=False) if check.name == RECOVERY_CHECK else check
-                for check in checks
-            )
+        only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
+        if any(subject.dependency and not self.application.call(subject).soft for subject in self.fault.subjects):
+            only_shown.add(objectives.CHECK_NAME)  # no service can meet them without a dependency that it needs
+        checks = tuple(
+            structs.replace(check, affects_verdict=False) if check.name in only_shown else check
+            for check in conclusion.record.checks
+        )
         described = [block.experiment for block in self.blocks]
         measured = structs.replace(
             conclusion.measured,
@@ -117,6 +122,7 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
     period = outages.Period(
         start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
     )
+    kind = CALLER_KIND if trial.fault.kind is Stage.RESTARTED else "app"
     results = []
     for each in trial.requests:
         is_shown = each.is_stateless or each.is_users or trial.failures(each)
@@ -133,6 +139,6 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
         if each.target is not None:
             fields = {field: getattr(each.target, field) for field in ("application", "probe")}
             fields |= {"functional": each.is_real, "by_default": not each.target.functional}
-            target = structs.replace(target, kind="app", service=each.service, **fields)
+            target = structs.replace(target, kind=kind, service=each.service, **fields)
         results.append(target)
     return results

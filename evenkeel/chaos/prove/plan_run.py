@@ -35,7 +35,7 @@ from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.prove import estimation, health, peak_load, recording, reproducers
 from evenkeel.chaos.prove.dependency_observation import observe_cluster, unknown_calls
 from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
-from evenkeel.chaos.prove.fault_history import FaultHistory, SavedTrial
+from evenkeel.chaos.prove.fault_history import CALLER_KIND, FaultHistory, SavedTrial
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.late_damage import LAST_WATCH_S, LateDamage
 from evenkeel.chaos.prove.model import Application, Plan, PlannedFault
@@ -113,6 +113,7 @@ class PlanRun:
         self._earlier = recording.earlier_results(self.estimates.snapshot, settings)
         advice = rights_advice(settings, scope, self.estimates.application)
         self._replanner = Replanner(settings, deadline, self._earlier, scope.required, advice)
+        self._replanner.unavailable.update(scope.untestable.items())
         self._traffic = Traffic(settings, self.estimates.application)
         self._repairer = Repairer(settings, self._traffic, lambda: self._replanner.remaining_s > 0)
         self._executor = Executor(self._traffic, self._repairer)
@@ -388,7 +389,7 @@ class PlanRun:
         omitted = [self.findings.unmeasured[each] for each in fault.subjects if each in self.findings.unmeasured]
         if omitted:
             return f"not tested: {omitted[0].subject}: {omitted[0].reason}"
-        own = (each for each in results[-1].targets if each.kind in ("app", outages.KIND))
+        own = (each for each in results[-1].targets if each.kind in ("app", CALLER_KIND, outages.KIND))
         outage_s = max((each.affected_s for each in own), default=0.0)
         return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
 

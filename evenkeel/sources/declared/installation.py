@@ -2,23 +2,36 @@
 
 from __future__ import annotations
 
+import copy
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from itertools import groupby
 
+import msgspec
 from msgspec.structs import replace
 
 from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource, OnKind
 from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.kube.node_matching import matches_node_affinity, tolerates
+from evenkeel.kube.objects.cluster import PREREQUISITE_LABEL, Node, Taint
+from evenkeel.kube.objects.pod import PodSpec
+from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.views.operators import KINDS_WITHOUT_PODS
 from evenkeel.kube.unstructured import mappings, text
 from evenkeel.sources import helm
 from evenkeel.sources.declared import rendering
 from evenkeel.sources.declared.declaration import Declaration
 from evenkeel.sources.formats.helm_chart import declared_release
-from evenkeel.sources.model import Document, Manifest, SourceError
+from evenkeel.sources.model import Document, Manifest, Rendered, SourceError
+from evenkeel.sources.parts import Part, assemble
 from evenkeel.sources.reconcile import is_installer
 
 DEFAULT_NAMESPACE = "default"
+_CONTAINER_FIELDS = ("containers", "initContainers")
+_PLACEMENT_FIELDS = ("nodeName", "nodeSelector", "affinity", "tolerations")
+AUTOSCALER_KINDS = ("HorizontalPodAutoscaler", "VerticalPodAutoscaler", "ScaledObject", "ScaledJob")
 
 
 @dataclass(frozen=True)
@@ -59,6 +72,60 @@ class Installation:
     steps: Sequence[Step]
     namespaces: Sequence[str]
 
+    @property
+    def documents(self) -> list[Document]:
+        """All that is installed, with the prerequisites."""
+        return [document for step in (*self.prerequisites, *self.steps) for document in step.documents]
+
+    def snapshot(self) -> Snapshot:
+        """Return the objects as they are rendered for kind."""
+        repository = self.declaration.repository
+        copies = [Document(copy.deepcopy(document.content), document.location) for document in self.documents]
+        rendered = Rendered(documents=helm.in_namespace(copies, DEFAULT_NAMESPACE))
+        return assemble("", [Part(repository, repository.root, rendered)]).snapshot
+
+    @property
+    def needs_prerequisite_node(self) -> bool:
+        """Whether the prerequisites have pods, which get a node of their own."""
+        return any(step.images for step in self.prerequisites)
+
+    def nodes_by_image(self, nodes: Sequence[Node]) -> dict[str, set[str]]:
+        """Return the names of the nodes on which a pod with each image may ever be scheduled."""
+        found: dict[str, set[str]] = defaultdict(set)
+        elsewhere = [document for step in self.steps for document in step.documents]
+        for step in self.prerequisites:
+            for image in step.images:
+                found[image].update(node.name for node in nodes if node.is_for_prerequisites)
+            # An operator or a webhook may put its own image into the application's pods.
+            is_operator = step.has_webhook or any(
+                document.kind == "CustomResourceDefinition" for document in step.documents
+            )
+            elsewhere += [
+                document for document in step.documents if is_operator or document.kind in ("DaemonSet", "CronJob")
+            ]
+        for document in elsewhere:
+            for key, container, parent in _with_image(document.content):
+                # A custom resource has its tolerations beside the image, if anywhere.
+                spec = parent if key in _CONTAINER_FIELDS else {"tolerations": container.get("tolerations")}
+                found[container["image"]].update(_eligible_nodes(spec, nodes))
+        return dict(found)
+
+
+def _eligible_nodes(manifest: Manifest, nodes: Sequence[Node]) -> list[str]:
+    """If no node fits the pod's spec yet, a hook or a prerequisite may still label one of the workers."""
+    spec = PodSpec()
+    with suppress(msgspec.ValidationError):  # the API server will say what is wrong
+        spec = msgspec.convert({key: manifest[key] for key in _PLACEMENT_FIELDS if manifest.get(key)}, PodSpec)
+
+    def fits(node: Node) -> bool:
+        if spec.node_name:
+            return node.name == spec.node_name
+        lasting = [taint for taint in node.spec.taints or () if not taint.key.startswith("node.kubernetes.io/")]
+        lasting += [Taint(key=PREREQUISITE_LABEL, effect="NoSchedule")] if node.is_for_prerequisites else []
+        return matches_node_affinity(node, spec) and all(tolerates(spec.tolerations, taint) for taint in lasting)
+
+    return [node.name for node in nodes if fits(node)] or [node.name for node in nodes if not node.control_plane]
+
 
 def plan(declaration: Declaration, name: str, in_scope: Callable[[str], bool] = lambda _: True) -> Installation:
     """Render an environment with its settings for kind. A namespace that is not `in_scope` is only installed.
@@ -89,6 +156,17 @@ def plan(declaration: Declaration, name: str, in_scope: Callable[[str], bool] = 
     return Installation(declaration, prerequisites, steps, namespaces)
 
 
+def autoscalers(planned: Installation, name: str) -> list[Document]:
+    """Return the autoscalers of an environment, also those that its settings for kind leave out.
+
+    It raises like `plan`.
+    """
+    documents = [document for step in planned.steps for document in step.documents]
+    if not planned.declaration.environments[name].sources[0].dump:
+        documents += rendering.documents(planned.declaration, name).documents
+    return [document for document in documents if document.kind in AUTOSCALER_KINDS]
+
+
 def undeclared_services(declaration: Declaration, services: Collection[str]) -> list[str]:
     """Return those of these NAMESPACE/NAME that no environment has. It raises like `plan`."""
     left = set(services)
@@ -101,7 +179,7 @@ def undeclared_services(declaration: Declaration, services: Collection[str]) -> 
 
 def _namespaces(steps: Sequence[Step], prerequisites: Sequence[Step]) -> set[str]:
     """Return those with containers, and those in which an operator may start some for a custom resource."""
-    documents = [document for each in steps for document in each.documents]
+    documents = [document for each in steps for document in each.documents if document.kind not in KINDS_WITHOUT_PODS]
     custom = {each.namespace for each in documents if "." in each.group and not each.group.endswith(".k8s.io")}
     custom -= {"", *(each.namespace for step in prerequisites for each in step.documents if each.kind != "Secret")}
     return custom | {each.namespace or DEFAULT_NAMESPACE for each in documents if any(containers(each.content))}
@@ -148,19 +226,21 @@ def _default_policy(container: Manifest) -> str:
 
 def containers(value: Manifest) -> Iterator[Manifest]:
     """Yield the mappings within an object that name an image."""
-    return (each for _, each in _with_image(value))
+    return (container for _, container, _ in _with_image(value))
 
 
 def pod_containers(value: Manifest) -> Iterator[Manifest]:
     """Yield those of `containers` that are in a pod's spec. The others have the schema of their custom resource."""
-    return (each for key, each in _with_image(value) if key in ("containers", "initContainers"))
+    return (container for key, container, _ in _with_image(value) if key in _CONTAINER_FIELDS)
 
 
-def _with_image(value: Manifest, key: str = "") -> Iterator[tuple[str, Manifest]]:
+def _with_image(
+    value: Manifest, key: str = "", parent: Manifest | None = None
+) -> Iterator[tuple[str, Manifest, Manifest]]:
     if text(value, "kind") in ("ConfigMap", "Secret", "CustomResourceDefinition"):
         return
     if isinstance(value.get("image"), str):
-        yield key, value
+        yield key, value, parent or {}
     for name, child in value.items():
         for each in [child] if isinstance(child, dict) else mappings(child):
-            yield from _with_image(each, name)
+            yield from _with_image(each, name, value)
