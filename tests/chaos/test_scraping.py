@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import signal
 from pathlib import Path
 from unittest.mock import Mock
@@ -18,9 +17,11 @@ from evenkeel.kube.clusters.cluster import CONTROL_PLANE, ExternalUrls, Node
 from evenkeel.kube.clusters.kind import kind, prometheus
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.prometheus.client import Prometheus
+from evenkeel.lab.systems.prometheus import PACKAGE
 from evenkeel.sources.model import Document
 from tests import apiserver
 from tests.kube.prometheus import real
+from tests.programs import conda_program
 
 MONITOR = Document({"apiVersion": "monitoring.coreos.com/v1", "kind": "ServiceMonitor"}, Mock())
 # An endpoint can't be on loopback, so the monitor gives it its pod's address.
@@ -83,16 +84,18 @@ def test_targets_have_their_usual_labels_and_all_others_are_reported(
 ) -> None:
     def run_engine(command: str, *arguments: str, **_: float) -> str:
         if command == "cp":
-            shutil.copy(arguments[0], tmp_path)
+            content = Path(arguments[0]).read_text().replace("enable_http2: false", "")  # newer than this build
+            (tmp_path / "prometheus.yml").write_text(content)
         if command == "kill":
             [process] = [child for child in psutil.Process().children() if f":{port} " in " ".join(child.cmdline())]
             process.send_signal(signal.SIGHUP)
         return ""
 
+    binary = conda_program("prometheus", PACKAGE)
     exporter, _ = start_http_server(0, "127.0.0.1", CollectorRegistry())
     monkeypatch.setattr(monitors, "RELOAD_TIMEOUT_S", 2)
     monkeypatch.setattr(monitors, "TARGETS_TIMEOUT_S", 15)
-    with exporter, apiserver.running() as api, real.prometheus(tmp_path, {}) as port:
+    with exporter, apiserver.running() as api, real.prometheus(tmp_path, {}, binary=binary) as port:
         url, cluster = f"http://127.0.0.1:{port}", KubeconfigCluster.open(api.kubeconfig, None)
         monitors.define_kinds(cluster, [MONITOR])
         api.apply(f"{prometheus.ROLES.read_text()}---{OBJECTS.replace('PORT', str(exporter.server_port))}")

@@ -31,6 +31,7 @@ from evenkeel.sources.model import Document
 
 KINDS = ("ServiceMonitor", "PodMonitor", "PrometheusRule", "Probe")  # the last two are accepted, but have no effect
 PROPAGATION_S = 2.0  # for the other API servers to serve a new kind too
+REFUSED = "it refuses the settings; with --keep, the log of its container says why"
 RELOAD_TIMEOUT_S = 10.0
 TARGETS_TIMEOUT_S = 30.0
 _KNOWN_ERROR = re.compile(r"HTTP status \d+|connection refused|connection reset|deadline exceeded|no route to host")
@@ -94,7 +95,7 @@ def start_scraping(cluster: Cluster) -> Iterator[str]:
         networks = [*pod_networks.values(), *(node.address for node in server.nodes)]
         client = Prometheus(MonitoringServer(url=cluster.external_urls().prometheus or ""))
         loaded = _load(server, client, [job.configuration(server.discovery(job.role), networks) for job in found])
-        yield from (_not_scraped(job.name, "its settings are invalid") for job in found if job.name not in loaded)
+        yield from (_not_scraped(job.name, REFUSED) for job in found if job.name not in loaded)
         yield from _describe(_first_scrapes(client, loaded))
     except (ClusterError, PrometheusError) as error:
         yield _not_scraped("the application", error)

@@ -16,7 +16,12 @@ from evenkeel.kube.rest import Rest
 from tests.chaos.load.test_evaluation import load_recording, map_samples, metrics_by_name
 
 LAB = ScalingSettings(
-    metric_resolution_s=10, sync_period_s=5, probe_delay_s=1, up=ScalingRules(0, 5), down=ScalingRules(10, 5)
+    metric_resolution_s=10,
+    sync_period_s=5,
+    probe_delay_s=1,
+    readiness_period_s=1,
+    up=ScalingRules(0, 5),
+    down=ScalingRules(10, 5),
 )
 WEB = Workload(namespace="shop", deployment="web", scaler="web")
 

@@ -17,7 +17,7 @@ from typing import Any
 from evenkeel.base.ports import free_port
 from evenkeel.base.timing.waiting import attempts
 from tests import apiserver
-from tests.programs import program
+from tests.programs import Program, program
 
 SERVICE_PROXY = "/api/v1/namespaces/default/services/prometheus:web/proxy"
 POD_IP = "192.0.2.10"  # never contacted: the API server refuses loopback endpoints, so it is given a tunnel
@@ -42,9 +42,11 @@ subsets:
 
 
 @contextmanager
-def prometheus(home: Path, config: dict[str, Any], web: dict[str, Any] | None = None) -> Iterator[int]:
+def prometheus(
+    home: Path, config: dict[str, Any], web: dict[str, Any] | None = None, binary: Program | None = None
+) -> Iterator[int]:
     """Run Prometheus with these configurations, and yield its port."""
-    binary = program(["prometheus"], "prometheus", "usr/bin/prometheus")
+    binary = binary or program(["prometheus"], "prometheus", "usr/bin/prometheus")
     (home / "prometheus.yml").write_text(json.dumps(config))
     (home / "web.yml").write_text(json.dumps(web or {}))
     port = free_port()
