@@ -89,5 +89,5 @@ def faults_markdown() -> str:
             "",
         ]
         lines += [f"- `--target {target}`: {description}" for target, description in fault.targets.items()]
-        lines += [f'- In a test: `on="{kind.syntax}"`' for kind in fault.aims if kind.syntax]
+        lines += [f"- In a test: `on={form}`" for kind in fault.aims for form in kind.syntax.split(" or ") if form]
     return "\n".join([*lines, ""])

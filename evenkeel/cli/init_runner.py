@@ -171,7 +171,7 @@ def initialize(subject: Subject) -> list[str]:
             _write(policy, first_policy.render(draft))
             audits = subject.audit(baseline_path)
         _require_service(audits)
-        warnings += _undeclared_gaps(subject.environments, audits) if draft is not None or extended else []
+        warnings += _undeclared_gaps(subject, audits) if draft is not None or extended else []
         # An environment that is only reported has debt too: it gates in a run with --environment.
         debt = baseline_runs.record(audits, today() + timedelta(days=DEBT_DAYS))
         _write(baseline_path, baseline.render(debt))
@@ -211,11 +211,16 @@ def _with_declaration(subject: Subject) -> str:
     return extended
 
 
-def _undeclared_gaps(discovered: Sequence[Environment], audits: Sequence[baseline_runs.Audit]) -> list[str]:
+def _undeclared_gaps(subject: Subject, audits: Sequence[baseline_runs.Audit]) -> list[str]:
     """Warn about what may be deployed, but can't be declared, such as a link that leaves the repository."""
     files = {os.path.realpath(gap.file) for each in audits if each.run.coverage for gap in each.run.coverage.gaps}
+    sources = (source for environment in subject.declarations.values() for source in environment.sources)
+    files |= {os.path.realpath(subject.policy_path.parent / name) for source in sources for name in source.values}
     gaps = {
-        gap.name: gap for each in discovered for gap in each.snapshot.gaps if os.path.realpath(gap.file) not in files
+        gap.name: gap
+        for each in subject.environments
+        for gap in each.snapshot.gaps
+        if os.path.realpath(gap.file) not in files
     }
     if not gaps:
         return []

@@ -13,7 +13,7 @@ from evenkeel.report.axis import Linear, bars_path, line_path, log_fraction
 from evenkeel.report.page import concatenate_assets, render_fragment
 
 PLOT_LEFT_X = 150.0
-PLOT_RIGHT_X = 862.0  # edges of the plot area; names are on its left, results on its right
+PLOT_RIGHT_X = 862.0  # edges of the plot area; counts are on its left, results on its right
 LANE_HEIGHT = 34.0
 MIN_LATENCY_S = 0.001  # the ends of the latency scale
 MAX_LATENCY_S = 10.0

@@ -7,8 +7,10 @@ from functools import cache
 from pathlib import Path
 
 from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource
+from evenkeel.kube.objects.base import Object
+from evenkeel.kube.snapshot.unknown_kinds import runs_pods
 from evenkeel.sources.declared.declaration import Declaration
-from evenkeel.sources.formats import files
+from evenkeel.sources.formats import files, helm_chart
 from evenkeel.sources.grouping import Group
 from evenkeel.sources.parts import Part
 from evenkeel.sources.repository import Repository
@@ -17,10 +19,12 @@ from evenkeel.sources.repository import Repository
 def declare(group: Group, paths: Sequence[Path]) -> DeclaredEnvironment | None:
     """Return the normalized declaration of a group that was found in `paths`, or None if it has no source."""
     parts = group.entry_point or group.parts
-    manifests = {*group.borrowed_files, *(file for part in parts if part.plain for file in _files_of(part))}
+    directories = (part for part in parts if part.plain and not _only_configures_tools(part))
+    manifests = {*group.borrowed_files, *(file for part in directories for file in _files_of(part))}
     sources = (*(part.declared for part in parts if part.declared), *_covering(parts[0].repository, manifests, paths))
+    sources += tuple(_releases(parts))
     # What can't be rendered is declared too, so that it stays a gap until the user replaces or removes it.
-    unrendered = (part for part in parts if part.is_of_another_tool and not part.declared)
+    unrendered = (part for part in parts if part.is_of_another_tool and not (part.declared or part.chart))
     named = (
         DeclaredSource(files=part.repository.label(part.path), recursive=part.path.is_dir()) for part in unrendered
     )
@@ -30,6 +34,22 @@ def declare(group: Group, paths: Sequence[Path]) -> DeclaredEnvironment | None:
     return DeclaredEnvironment(
         sources=sources, destination=group.destination, skip=group.skipped, namespaces=group.namespaces
     )
+
+
+def _only_configures_tools(part: Part) -> bool:
+    """Return whether all documents are nameless and of unknown kinds, like kind's configuration or a kubeconfig."""
+    are_settings = all(type(obj) is Object and not (obj.name or obj.errors or runs_pods(obj)) for obj in part.objects)
+    return are_settings and not (part.problems or part.rendered.gaps)
+
+
+def _releases(parts: Sequence[Part]) -> Iterator[DeclaredSource]:
+    """Yield a release for each values file that nothing applies. Several of one chart are named after their files."""
+    for part in parts:
+        if part.chart is not None:
+            chart, values = map(part.repository.label, (part.chart, part.path))
+            is_alone = sum(part.chart in (other.chart, other.path) for other in parts) == 1
+            name = helm_chart.as_release_name(f"{part.path.parent.name}-{part.path.stem}")
+            yield DeclaredSource(chart=chart, values=(values,), release="" if is_alone else name)
 
 
 def _files_of(part: Part) -> set[Path]:

@@ -37,7 +37,7 @@ class Part:
     environment if the source itself says so. A `plain` part is a directory of manifests that need no rendering.
     `kind`, `declared` and `installs_charts` are its `Source`'s. `is_unused_variant` marks a chart with values that
     nothing installs, although something installs the chart. `unapplied_values` are the files elsewhere that fit a
-    chart which was rendered without them.
+    chart which was rendered without them, and `chart` is the one chart for which such a file is meant.
     """
 
     repository: Repository
@@ -52,6 +52,7 @@ class Part:
     declared: DeclaredSource | None = None
     is_unused_variant: bool = False
     unapplied_values: Sequence[Path] = ()
+    chart: Path | None = None
 
     @classmethod
     def from_snapshot(cls, repository: Repository, path: Path, snapshot: Snapshot) -> Part:

@@ -80,8 +80,15 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
         for part in (part for part in result.parts if part.kind == helm_chart.KIND and not part.label):
             fits = partial(helm_chart.may_override, repository, part.path)
             part.unapplied_values = list(filter(fits, (each.path for each in values)))
-        result.parts += values
+        result.parts += [replace(part, chart=_chart_of(part.path, result.parts)) for part in values]
     return result
+
+
+def _chart_of(values_file: Path, parts: Sequence[Part]) -> Path | None:
+    """Return the only chart that the values fit, or else the only one of those in whose directory they are."""
+    fitting = [part.path for part in parts if values_file in part.unapplied_values]
+    charts = [chart for chart in fitting if chart in values_file.parents] or fitting
+    return charts[0] if len(charts) == 1 else None
 
 
 def _is_own_bootstrap(repository: Repository, source: Source, patterns: set[str]) -> bool:

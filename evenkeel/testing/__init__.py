@@ -32,13 +32,17 @@ __all__ = [
     "LoadOutcome",
     "NotApplicable",
     "Outcome",
+    "PodSelector",
     "Probes",
     "RequestStats",
     "Workload",
     "Workloads",
     "Writes",
+    "all_pods",
+    "consistently",
     "control",
     "eventually",
+    "one_pod",
 ]
 
 MODULES = {
@@ -50,6 +54,10 @@ MODULES = {
     "DataStore": "evenkeel.chaos.clients.data.store",
     "Journey": "evenkeel.testing.clients",
     "eventually": "evenkeel.testing.waiting",
+    "consistently": "evenkeel.testing.waiting",
+    "one_pod": "evenkeel.testing.pod_selector",
+    "all_pods": "evenkeel.testing.pod_selector",
+    "PodSelector": "evenkeel.testing.pod_selector",
     "InstantSample": "evenkeel.kube.prometheus.client",
     "Outcome": "evenkeel.testing.outcome",
     "Probes": "evenkeel.testing.outcome",
@@ -76,7 +84,8 @@ if TYPE_CHECKING:
     from evenkeel.testing.figure import Figure
     from evenkeel.testing.load_outcome import LoadOutcome
     from evenkeel.testing.outcome import Outcome, Probes, RequestStats
-    from evenkeel.testing.waiting import eventually
+    from evenkeel.testing.pod_selector import PodSelector, all_pods, one_pod
+    from evenkeel.testing.waiting import consistently, eventually
 else:
 
     def __getattr__(name: str) -> object:

@@ -7,20 +7,28 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context import aim, application
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.block import runs_in_effect
 from evenkeel.chaos.experiment.steps import selection
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
+from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.files.activities import is_namespace_name
+from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.kubeconfig import default_namespace
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest
+from evenkeel.testing.pod_selector import PodSelector
 
 
 def arguments(
-    name: str, run: Settings, *, on: str | None, app: str | None, target: str, run_names_app: bool
+    name: str | Fault, run: Settings, *, on: str | PodSelector | None, app: str | None, target: str, run_names_app: bool
 ) -> dict[str, Any]:
-    """Return the settings `on` and `app` for the fault `name`. The test fails if a pod's owner can't be found.
+    """Return the settings `on` and `app` for a fault. The test fails if a pod or its owner can't be found.
 
     Raises:
         ValueError: `on` is malformed, or can't be combined with the fault or with `target`.
@@ -28,20 +36,80 @@ def arguments(
     __tracebackhide__ = True
     if on is None:
         return {"app": app}
+    experiment, fault = (
+        runner.find_experiment(name, target) if isinstance(name, str) else (runner.experiment_of(name), name)
+    )
+    try:
+        named = _named(on, run, app, run_names_app)
+        selection.check_aim(experiment, fault, named)
+        if target in fault.choosing_targets:
+            raise ValueError(f"{name}: target={target!r} and on={on!r} both choose the victim; leave out one of them")
+        return {"on": named, "app": _owners(run, named) if app is None else app}
+    except ClusterError as error:
+        raise pytest.fail.Exception(f"{experiment.name}: {error}", pytrace=False) from None
+
+
+def _named(on: str | PodSelector, run: Settings, app: str | None, run_names_app: bool) -> aim.Aim:
+    if isinstance(on, PodSelector):
+        return _selected(on, namespace(run, app, run_names_app) if on.namespace is None else on.namespace, run, app)
     named = aim.parse(on)
     if isinstance(named, aim.NamedPod) and not named.namespace:
-        named = replace(named, namespace=namespace(run, app, run_names_app))
-    experiment, fault = runner.find_experiment(name, target)
-    selection.check_aim(experiment, fault, named)
-    if target in fault.choosing_targets:
-        raise ValueError(f"{name}: target={target!r} and on={on!r} both choose the victim; leave out one of them")
-    if app is not None or not isinstance(named, aim.NamedPod):
-        return {"on": named, "app": app}
-    rest = Rest.for_cluster(run.open_cluster())
-    try:
-        return {"on": named, "app": (application.owner_of(rest, named.read(rest)),)}
-    except ClusterError as error:
-        raise pytest.fail.Exception(f"{name}: {error}", pytrace=False) from None
+        return replace(named, namespace=namespace(run, app, run_names_app))
+    return named
+
+
+def _owners(run: Settings, named: aim.Aim) -> tuple[application.Application, ...] | None:
+    if isinstance(named, aim.NamedPod):
+        rest = Rest.for_cluster(run.open_cluster())
+        return (application.owner_of(rest, named.read(rest)),)
+    return named.applications if isinstance(named, aim.LabelledPods) else None
+
+
+def _selected(selector: PodSelector, namespace: str, run: Settings, app: str | None) -> aim.Aim:
+    """Return what the selector matches now, among the pods of `app` if there is one. Raises `ClusterError`."""
+    if not is_namespace_name(namespace):
+        raise ValueError(f"namespace={namespace!r}: name exactly one namespace")
+    cluster = run.open_cluster()
+    rest = Rest.for_cluster(cluster)
+    pods = aim.pods_with(rest, namespace, selector.labels)
+    owners = () if app is None else (application.resolve(rest, application.parse(app, run.namespace)[0]),)
+    if owners:
+        own = {pod.metadata.uid for pod in ExperimentContext(cluster, rest, owners).app_pods()}
+        pods = [pod for pod in pods if pod.metadata.uid in own]
+    if not pods:
+        raise NoVictimError(
+            f"no pod{f' of {app}' if app else ''} in namespace {namespace} matches {selector.labels}; "
+            f"see `kubectl get pods -n {namespace} --show-labels`"
+        )
+    pods = _selectable(pods, selector)
+    if not selector.takes_all:
+        return aim.NamedPod(namespace, pods[0].name, selector.labels)
+    return aim.LabelledPods(owners or _distinct_owners(rest, pods), selector.labels)
+
+
+def _selectable(pods: list[Pod], selector: PodSelector) -> list[Pod]:
+    """Return the pods that may be hit. Raises `NoVictimError` if those are not enough for the selector."""
+    footprints = [footprint for run in runs_in_effect() for footprint in run.injection.footprints]
+    reasons = {
+        pod.name: "is hit by another fault"
+        if any(lost.takes(pod) for lost in footprints)
+        else aim.why_not_selectable(pod)
+        for pod in pods
+    }
+    selectable = [pod for pod in pods if not reasons[pod.name]]
+    if len(selectable) < (len(pods) if selector.takes_all else 1):
+        listed = join_truncated([f"{name} {reason}" for name, reason in reasons.items() if reason])
+        raise NoVictimError(f"of the pods with {selector.labels}, {listed}; narrow the labels, add app=, or name a pod")
+    return selectable
+
+
+def _distinct_owners(rest: Rest, pods: list[Pod]) -> tuple[application.Application, ...]:
+    owners: dict[str, application.Application] = {}
+    for pod in pods:
+        owner = application.owner_of(rest, pod)
+        if (first := owners.setdefault(owner.name, owner)).kind != owner.kind:  # a history has pods by owner's name
+            raise NoVictimError(f"the recoveries of {first} and {owner} can't be told apart; choose one with app=")
+    return tuple(owners.values())
 
 
 def default_target(name: str, settings: Settings) -> str:

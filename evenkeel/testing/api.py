@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from pathlib import Path
+from signal import Signals
 from typing import Any
 
 import msgspec
@@ -32,10 +33,12 @@ from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.experiment import Experiment as Definition
 from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.pods.process_signal import ProcessChoice, ProcessSignal
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.chaos_text import result_text
+from evenkeel.kube.clusters.nodes.signals import Signal
 from evenkeel.kube.kubeconfig import contexts
 from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
@@ -55,6 +58,7 @@ from evenkeel.testing.fault_block import FaultBlock, entered
 from evenkeel.testing.load_outcome import LoadOutcome
 from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
+from evenkeel.testing.pod_selector import PodSelector
 from evenkeel.testing.probe_client import ProbeClient
 from evenkeel.testing.running_test import Request
 from evenkeel.testing.with_check import WithCheck
@@ -99,7 +103,7 @@ class Chaos:
         name: str,
         *,
         app: str | None = None,
-        on: str | None = None,
+        on: str | PodSelector | None = None,
         target: str = "",
         edges: Sequence[str] | None = None,
         start: bool = True,
@@ -129,6 +133,7 @@ class Chaos:
                 that of `--app`. A fault on a named node or zone, or on the control plane, needs none.
             on: The victim: "pod/NAME", "pod/NAMESPACE/NAME", "node/NAME" or "zone/NAME". A pod's namespace defaults to
                 that of `app`, of `--app`, of `--namespace` or of the context. The test fails if it does not exist.
+                `one_pod` and `all_pods` choose by label.
             target: One of the fault's targets, which are its variants.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
             start: If False, the fault is only checked and prepared, and `FaultBlock.start` injects it.
@@ -145,6 +150,42 @@ class Chaos:
             settings = aiming.without_unneeded_application(name, target, settings)
         target = target or aiming.default_target(name, settings)
         return self._block(*runner.find_experiment(name, target), settings, start=start)
+
+    def signal(
+        self,
+        name: str | Signals,
+        *,
+        app: str | None = None,
+        on: str | PodSelector | None = None,
+        container: str | None = None,
+        process: str | None = None,
+        nth: int | None = None,
+        start: bool = True,
+    ) -> AbstractContextManager[FaultBlock]:
+        """Send a signal to one process of a container, as a `fault`. Like `container-kill`, it needs node access.
+
+        The block begins when the process has ended or stopped, or has taken a signal that it handles. The test fails if
+        the process ignores the signal, or is process 1 without a handler, which gets only SIGKILL and SIGSTOP.
+
+        SIGSTOP and SIGTSTP last until the rollback sends SIGCONT. After any other signal, leaving the block waits for
+        the process to exit: for the pod's grace period after SIGTERM, SIGINT and SIGQUIT, and else for 2 seconds. If
+        the container ends with it, the block also waits for its restart.
+
+        Args:
+            name: The signal, such as "SIGKILL" or `signal.SIGHUP`. `app`, `on` and `start` are as for `fault`.
+            container: A container or sidecar of the pod. The default is that of kubectl.
+            process: The name of a process or, if none has that name, a part of its command line. The test fails if
+                several match and there is no `nth`. The default is the container's main process.
+            nth: Which of the matching processes, by age: 0 is the oldest, and -1 the newest.
+
+        Raises:
+            ValueError: The signal is unknown, `process` is empty, or `on` is not one pod.
+        """
+        __tracebackhide__ = True
+        signal = Signal.named(name.name if isinstance(name, Signals) else str(name))
+        fault = ProcessSignal(signal, ProcessChoice(container, process, nth))
+        settings = self._settings_with(**self._aim(fault, on, app, ""))
+        return self._block(runner.experiment_of(fault), fault, settings, start=start)
 
     def patched(
         self, name: str, patch: Mapping[str, Any], *, app: str | None = None, stuck: bool = False
@@ -379,7 +420,7 @@ class Chaos:
         fault: str,
         *,
         app: str | None = None,
-        on: str | None = None,
+        on: str | PodSelector | None = None,
         target: str = "",
         edges: Sequence[str] | None = None,
         locustfile: str | Path | None = None,
@@ -492,7 +533,7 @@ class Chaos:
     def _located(self, fault: str) -> str:
         return str(self._request.path.parent / fault) if runner.names_file(fault) else fault
 
-    def _aim(self, name: str, on: str | None, app: str | None, target: str) -> dict[str, Any]:
+    def _aim(self, name: str | Fault, on: str | PodSelector | None, app: str | None, target: str) -> dict[str, Any]:
         __tracebackhide__ = True
         return aiming.arguments(
             name, self._settings, on=on, app=app, target=target, run_names_app=self._run_names_app()

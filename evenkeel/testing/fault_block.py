@@ -12,6 +12,7 @@ from evenkeel.base import progress
 from evenkeel.base.result.model import Verdict
 from evenkeel.chaos.experiment.block import Block, StepError
 from evenkeel.chaos.faults.observers import recovery_steps
+from evenkeel.chaos.faults.restarts import pod_changes
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.interrupt import MESSAGE, Interrupted
@@ -56,7 +57,7 @@ class FaultBlock:
         if not self._run.context.applications:
             pytest.fail(f"{self} follows no pods: name an application with app=")
         restarts = 0
-        for change in self._run.observed.changes_to(f"pods/{self._run.context.app_name}"):
+        for change in pod_changes(self._run.observed):
             before = {pod.uid: pod.restarts for pod in change.old or ()}
             restarts += sum(pod.restarts - before.get(pod.uid, 0) for pod in change.new or ())
         return restarts

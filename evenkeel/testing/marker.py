@@ -8,6 +8,8 @@ from typing import NamedTuple
 
 import pytest
 
+from evenkeel.testing.pod_selector import PodSelector
+
 NAME = "under_fault"
 HELP = f"{NAME}(name, app=, on=, target=, max_outage_s=): with --allow-disruption, repeat the test during this fault"
 
@@ -17,13 +19,13 @@ class Mark(NamedTuple):
 
     name: str
     app: str | None
-    on: str | None
+    on: str | PodSelector | None
     target: str
     max_outage_s: float
 
 
 def under_fault(
-    name: str, *, app: str | None = None, on: str | None = None, target: str = "", max_outage_s: float = 0
+    name: str, *, app: str | None = None, on: str | PodSelector | None = None, target: str = "", max_outage_s: float = 0
 ) -> Mark:
     """Run an existing test again and again, as the client of a fault.
 

@@ -1,4 +1,4 @@
-"""Waits until a condition holds."""
+"""Waits until a condition holds, or checks that it keeps holding."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import TypeVar, overload
 import pytest
 
 from evenkeel.base.confidentiality import redact
-from evenkeel.chaos.clients.functions.caller import Caller, describe, is_unfinished, name_of
+from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, is_unfinished, name_of
 
 T = TypeVar("T")
 
@@ -36,10 +36,7 @@ def eventually(condition: Callable[[], object], *, within_s: float) -> object:
         ValueError: `within_s` is not a positive, finite number.
     """
     __tracebackhide__ = True
-    if not callable(condition):
-        raise TypeError(f"eventually got a {type(condition).__name__}: give it a function, such as `lambda: ...`")
-    if not 0 < within_s < math.inf:
-        raise ValueError(f"within_s={within_s} is not a time limit: give a finite number of seconds above 0")
+    _check_arguments(condition, within_s=within_s)
     deadline = time.monotonic() + within_s
     seen: list[str] = []
     with closing(Caller()) as caller:
@@ -48,20 +45,68 @@ def eventually(condition: Callable[[], object], *, within_s: float) -> object:
             if not attempt.ends_by(deadline):
                 seen.append(f"a call had not returned after {left_s:.1f} s")
                 break
-            if isinstance(attempt.error, _ENDS_THE_TEST):
-                raise attempt.error
-            value = attempt.value
-            if attempt.error is not None:
-                seen = [f"it last raised {describe(attempt.error)}"]
-            elif isinstance(value, Iterator | AsyncIterator) or is_unfinished(value):
-                raise TypeError(
-                    f"{name_of(condition)} returns a {type(value).__name__}, which is always true: return its result"
-                )
-            elif failure := attempt.returned_failure():
-                seen = [f"it last returned {failure}"]
-            elif value:
-                return value
-            else:
-                seen = [f"it last returned {redact.message(repr(value))}"]
+            if not (failure := _failure(condition, attempt)):
+                return attempt.value
+            seen = [f"it last {failure}"]
             time.sleep(min(POLL_S, within_s / MIN_POLLS))
     pytest.fail(f"{name_of(condition)} did not become true within {within_s:g} s: {', and then '.join(seen)}")
+
+
+@overload
+def consistently(condition: Callable[[], Awaitable[T | None]], *, for_s: float, timeout_s: float = 5) -> T: ...
+@overload
+def consistently(condition: Callable[[], T | None], *, for_s: float, timeout_s: float = 5) -> T: ...
+def consistently(condition: Callable[[], object], *, for_s: float, timeout_s: float = 5) -> object:
+    """Call `condition` again and again for `for_s` seconds, and return its last value if every one was true.
+
+    The test fails at the first result that `eventually` takes for "not yet", including None, and if a call has not
+    returned after `timeout_s` seconds. The period begins when the first call has returned, and the last call starts
+    after its end. There are up to 0.25 seconds between calls, so a shorter lapse can be missed.
+
+    Raises:
+        TypeError: `condition` is not a function, or returns what is always true, such as a generator or a function.
+        ValueError: `for_s` or `timeout_s` is not a positive, finite number.
+    """
+    __tracebackhide__ = True
+    _check_arguments(condition, for_s=for_s, timeout_s=timeout_s)
+    true_since = math.inf
+    with closing(Caller()) as caller:
+        while True:
+            started = time.monotonic()
+            held_s = max(0.0, started - true_since)
+            attempt = caller.start(condition)
+            has_ended = attempt.ends_by(started + timeout_s)
+            if failure := _failure(condition, attempt) if has_ended else f"did not return within {timeout_s:g} s":
+                pytest.fail(
+                    f"{name_of(condition)} did not stay true for {for_s:g} s: after {held_s:.1f} s it {failure}"
+                )
+            if held_s >= for_s:
+                return attempt.value
+            true_since = min(true_since, attempt.ended)
+            time.sleep(min(POLL_S, for_s / MIN_POLLS))
+
+
+def _check_arguments(condition: object, **limits: float) -> None:
+    __tracebackhide__ = True
+    if not callable(condition):
+        raise TypeError(f"the condition is a {type(condition).__name__}: give a function, such as `lambda: ...`")
+    for name, seconds in limits.items():
+        if not 0 < seconds < math.inf:
+            raise ValueError(f"{name}={seconds} is not a time limit: give a finite number of seconds above 0")
+
+
+def _failure(condition: Callable[[], object], attempt: Attempt) -> str:
+    """Return what a finished call did instead of returning a true value, or an empty string."""
+    __tracebackhide__ = True
+    if isinstance(attempt.error, _ENDS_THE_TEST):
+        raise attempt.error
+    if attempt.error is not None:
+        return f"raised {describe(attempt.error)}"
+    value = attempt.value
+    if isinstance(value, Iterator | AsyncIterator) or is_unfinished(value):
+        raise TypeError(
+            f"{name_of(condition)} returns a {type(value).__name__}, which is always true: return its result"
+        )
+    if failure := attempt.returned_failure():
+        return f"returned {failure}"
+    return "" if value else f"returned {redact.message(repr(value))}"

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.chaos.context import aim, application
-from evenkeel.chaos.context.aim import Aim, NamedNode, NamedPod, NamedWorkloads, NamedZone
+from evenkeel.chaos.context.aim import Aim, LabelledPods, NamedNode, NamedPod, NamedWorkloads, NamedZone
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -81,6 +81,7 @@ def test_every_fault_hits_what_it_is_aimed_at_or_rejects_that_kind(
         NamedNode("master-3"): ("master-3",),
         NamedZone("zone-3"): ("master-3", "worker-3"),
         NamedWorkloads(settings.applications): (),
+        LabelledPods(settings.applications, "app=web"): ("worker-1", "worker-2", "worker-3"),
     }
     for fault in catalogue.all_faults().values():
         honoured = set()

@@ -241,3 +241,20 @@ def test_the_filter_selects_weaknesses_and_a_row_leads_to_its_own(page: Page, tm
     page.click("tr:not([hidden]) small.weak a")
     assert visible(page, ".weakness dd")[0] == CUT.evidence
     assert not page.run(OVERFLOWS_HORIZONTALLY)
+
+
+def test_a_timeline_has_room_for_long_times_and_similar_names(page: Page, run: Run, tmp_path: Path) -> None:
+    fault = next(experiment for experiment in run.experiments if experiment.fault == "F-10")
+    requests = ["GET /api/client/features to flags/unleash", f"GET {'/features' * 30} to flags/unleash"]
+    names = [request + manner for request in requests for manner in ("", " (kept alive)")]
+    targets = [replace(target, name=name, budget_s=345) for target, name in zip(fault.targets, names, strict=True)]
+    phases = [*fault.phases, replace(fault.phases[-1], since_injection_s=755)]
+    run.experiments[run.experiments.index(fault)] = replace(fault, targets=targets, phases=phases, verdict=Verdict.FAIL)
+    (tmp_path / "long.html").write_text(html.render(run, "0" * 64))
+    page.open(tmp_path / "long.html")
+    labels = page.run("[...document.querySelectorAll('.t-name')].map(node => node.firstChild.data)")
+    assert len({label for label in labels if label.startswith("GET")}) == len(names)
+    assert "+12 min 35 s" in visible(page, ".moments .at")
+    assert not page.run("[...document.querySelectorAll('.moments .at')].some(at => at.scrollWidth > at.clientWidth)")
+    boxes = "[...document.querySelectorAll('.fault :is(.t-name, .t-allowed)')].map(text => text.getBBox())"
+    assert page.run(f"Math.max(...{boxes}.map(box => box.x + box.width))") <= 1000

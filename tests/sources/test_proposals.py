@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.profile.environments import DeclaredSource
 from evenkeel.sources.directory_names import is_pre_production
 from evenkeel.sources.model import Environment, Purpose
 from evenkeel.sources.proposals import propose_report_only
@@ -145,9 +146,42 @@ def test_namespaces_with_the_same_workloads_are_stages(tmp_path: Path) -> None:
     assert [each.name for each in kept(environments)] == ["k8s"]
 
 
+def declared_sources(root: Path, files: dict[str, str]) -> list[DeclaredSource]:
+    declarations = (environment.declare() for environment in read(write(root, files)))
+    return [source for declaration in declarations if declaration for source in declaration.sources]
+
+
+@pytest.mark.parametrize(
+    ("text", "is_declared"),
+    [
+        ("apiVersion: kind.x-k8s.io/v1alpha4\nkind: Cluster\nnodes: [{role: worker}]", False),
+        ("apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration", False),
+        ("apiVersion: example.com/v1\nkind: Cluster\nmetadata: {name: db}", True),
+        ("apiVersion: example.com/v1\nkind: Cluster\nspec: {replicas: 1}", True),
+        (deployment("bot"), True),
+    ],
+)
+def test_the_settings_of_a_tool_are_not_declared_as_manifests(tmp_path: Path, text: str, is_declared: bool) -> None:
+    sources = declared_sources(tmp_path, {"deploy/web.yaml": WEB, ".github/a.yaml": text})
+    assert any(source.files == ".github" for source in sources) is is_declared
+
+
 @pytest.mark.integration
 @pytest.mark.usefixtures("renderers")
 class TestRendering:
+    def test_values_that_nothing_applies_are_declared_with_their_chart(self, tmp_path: Path) -> None:
+        files = dict.fromkeys(["a/ci/x-values.yaml", "b/ci/x-values.yaml", "b/ci/y-values.yaml"], "replicas: 2")
+        for chart in "ab":
+            files |= {f"{chart}/Chart.yaml": CHART, f"{chart}/values.yaml": "replicas: 1"}
+            files[f"{chart}/templates/web.yaml"] = deployment(chart)
+        assert {(source.chart, source.release, *source.values) for source in declared_sources(tmp_path, files)} == {
+            ("a", ""),
+            ("b", ""),
+            ("a", "", "a/ci/x-values.yaml"),
+            ("b", "ci-x-values", "b/ci/x-values.yaml"),
+            ("b", "ci-y-values", "b/ci/y-values.yaml"),
+        }
+
     @pytest.mark.parametrize(
         ("values", "expected"), [("prod", {"default-values": Purpose.SAMPLE}), ("dev", {"dev": Purpose.PRE_PRODUCTION})]
     )

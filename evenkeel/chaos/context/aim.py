@@ -17,9 +17,10 @@ MIRROR_POD_ANNOTATION = "kubernetes.io/config.mirror"
 class NamedPod(msgspec.Struct, frozen=True, tag=True):
     """One pod of the first application."""
 
-    syntax: ClassVar[str] = "pod/[NAMESPACE/]NAME"
+    syntax: ClassVar[str] = '"pod/[NAMESPACE/]NAME" or one_pod(LABELS)'
     namespace: str
     name: str
+    labels: str = ""  # the selector by which it was chosen, if any
 
     def __str__(self) -> str:
         return f"Pod {self.namespace}/{self.name}"
@@ -29,9 +30,7 @@ class NamedPod(msgspec.Struct, frozen=True, tag=True):
         pod = rest.find(resource_path("pods", self.namespace, self.name), Pod)
         if pod is None:
             raise ClusterError(f"{self} does not exist; if it is in another namespace, write pod/NAMESPACE/{self.name}")
-        # Faults on pods do not guard etcd's quorum, and deleting a mirror pod stops no process.
-        in_control_plane = pod.namespace == "kube-system" and pod.labels.get("tier") == "control-plane"
-        if in_control_plane or MIRROR_POD_ANNOTATION in pod.annotations:
+        if _is_static_or_control_plane(pod):
             raise ClusterError(
                 f"{self} is a static or control-plane pod; use a fault for its component, such as etcd-member-kill, "
                 f"or one on node/{pod.spec.node_name}"
@@ -42,7 +41,7 @@ class NamedPod(msgspec.Struct, frozen=True, tag=True):
 class NamedNode(msgspec.Struct, frozen=True, tag=True):
     """One node."""
 
-    syntax: ClassVar[str] = "node/NAME"
+    syntax: ClassVar[str] = '"node/NAME"'
     name: str
 
     def __str__(self) -> str:
@@ -56,7 +55,7 @@ class NamedNode(msgspec.Struct, frozen=True, tag=True):
 class NamedZone(msgspec.Struct, frozen=True, tag=True):
     """All nodes of one zone."""
 
-    syntax: ClassVar[str] = "zone/NAME"
+    syntax: ClassVar[str] = '"zone/NAME"'
     name: str
 
     def __str__(self) -> str:
@@ -77,7 +76,42 @@ class NamedWorkloads(msgspec.Struct, frozen=True, tag=True):
         return ", ".join(map(str, self.applications))
 
 
-Aim = NamedPod | NamedNode | NamedZone | NamedWorkloads
+class LabelledPods(NamedWorkloads, frozen=True, tag=True):
+    """All pods of those applications that match a label selector."""
+
+    syntax: ClassVar[str] = "all_pods(LABELS)"
+    labels: str
+
+    def __str__(self) -> str:
+        return f"all pods with {self.labels} in namespace {self.applications[0].namespace}"
+
+
+Aim = NamedPod | NamedNode | NamedZone | NamedWorkloads | LabelledPods
+
+
+def pods_with(rest: Rest, namespace: str, labels: str) -> list[Pod]:
+    """Return the pods that match a selector, by name, except Evenkeel's and those that end. Raises `RestError`."""
+    pods = rest.items(resource_path("pods", namespace), Pod, {"labelSelector": labels})
+    live = (pod for pod in pods if not pod.finished and not pod.metadata.deletion_timestamp)
+    theirs = (pod for pod in live if pod.labels.get("app.kubernetes.io/managed-by") != "evenkeel")
+    return sorted(theirs, key=lambda pod: pod.name)
+
+
+def why_not_selectable(pod: Pod) -> str:
+    """Return why a label must not make `pod` a victim, or an empty string."""
+    if _is_static_or_control_plane(pod):
+        return "is a static or control-plane pod"
+    if pod.controller is None:
+        return "has no controller that would recreate it"
+    if pod.spec.restart_policy != "Always":
+        return f"has the restartPolicy {pod.spec.restart_policy}, so it may never run again"
+    return "" if pod.ready else "is not Ready"
+
+
+def _is_static_or_control_plane(pod: Pod) -> bool:
+    """Faults on pods do not guard etcd's quorum, and deleting a mirror pod stops no process."""
+    in_control_plane = pod.namespace == "kube-system" and pod.labels.get("tier") == "control-plane"
+    return in_control_plane or MIRROR_POD_ANNOTATION in pod.annotations
 
 
 def parse(text: str) -> Aim:
@@ -92,4 +126,4 @@ def parse(text: str) -> Aim:
             return NamedNode(name)
         case "zone", [name] if name:
             return NamedZone(name)
-    raise ValueError(f"on={text!r}: write {NamedPod.syntax}, {NamedNode.syntax} or {NamedZone.syntax}")
+    raise ValueError(f"on={text!r}: write {NamedNode.syntax}, {NamedZone.syntax}, {NamedPod.syntax}")

@@ -144,7 +144,7 @@ class ExperimentContext(msgspec.Struct):
     def is_lost_to_others(self, pod: Pod) -> bool:
         """Return whether the fault of another block has hit `pod`, which may still look Ready."""
         footprints = self.other_faults.footprints if self.other_faults else ()
-        return any(footprint.includes(pod) and footprint.max_pods >= len(footprint.uids) for footprint in footprints)
+        return any(footprint.takes(pod) for footprint in footprints)
 
     def needed_state(self) -> ClusterState:
         """Return the nodes and control-plane pods that must be healthy before the fault. Raises `RestError`.

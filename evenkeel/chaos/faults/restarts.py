@@ -6,11 +6,11 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults.fault import Evidence, all_changed
 from evenkeel.chaos.faults.observation import Observation, Step
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.history.observer import PODS, STATIC_PODS, AppPod, StaticPod
+from evenkeel.chaos.history.observer import PODS, STATIC_PODS, AppPod, Change, StaticPod
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import ContainerStatus
 
@@ -26,7 +26,7 @@ def container_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
 
 def was_restarted(before: Evidence, after: Evidence) -> bool:
     """Return whether `container_evidence` shows a new container and a higher restart count."""
-    return all_changed(before, after) and bool(after["restarts"] > before["restarts"])
+    return all_changed(before, after) and all(after[key] > before[key] for key in before if key.startswith("restarts"))
 
 
 def container_status(context: ExperimentContext, victim: Victim) -> ContainerStatus:
@@ -53,9 +53,19 @@ def static_pod_steps(observation: Observation) -> list[Step]:
 
 
 def app_pod_steps(observation: Observation) -> list[Step]:
-    """Return the restart steps of a pod of the application, which must be Ready again in time."""
+    """Return the restart steps of each of the victim's pods, which must be Ready again in time."""
+    return [step for pod in observation.victim.by_pod() for step in _pod_steps(replace(observation, victim=pod))]
+
+
+def pod_changes(observation: Observation) -> list[Change]:
+    """Return the changes to the pods of each targeted application since the injection."""
+    subjects = {f"pods/{target.app_name}" for target in targeted(observation.context)}
+    return [change for change in observation.after_injection if change.subject in subjects]
+
+
+def _pod_steps(observation: Observation) -> list[Step]:
     transitions = []
-    for change in observation.changes_to(f"pods/{observation.context.app_name}"):
+    for change in pod_changes(observation):
         old = {pod.uid: pod for pod in change.old or ()}.get(observation.victim.uid)
         new = {pod.uid: pod for pod in change.new or ()}.get(observation.victim.uid)
         if old and new:

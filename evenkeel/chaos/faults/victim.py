@@ -49,6 +49,12 @@ class Victim(msgspec.Struct, frozen=True):
             **fields,
         )
 
+    def by_pod(self) -> list[Victim]:
+        """Return a victim with only the name and the UID of each of its pods."""
+        return [
+            Victim("Pod", name, self.namespace, uids=(uid,)) for name, uid in zip(self.names, self.uids, strict=True)
+        ]
+
     def __str__(self) -> str:
         name = f"{self.namespace}/{self.name}" if self.namespace else self.name
         return f"{self.kind} {name}" + (f" ({self.reason})" if self.reason else "")

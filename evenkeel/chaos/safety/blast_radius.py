@@ -55,6 +55,10 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
         """Return whether `pod` is one of those that the fault may hit."""
         return pod.metadata.uid in self.uids or pod.spec.node_name in self.nodes
 
+    def takes(self, pod: Pod) -> bool:
+        """Return whether the fault hits `pod` for certain."""
+        return self.includes(pod) and self.max_pods >= len(self.uids)
+
     def covers_with(self, others: Sequence[Footprint], pods: Sequence[Pod]) -> bool:
         """Return whether all of `pods` can be unavailable at once while the faults with the `others` are in place.
 
@@ -91,7 +95,7 @@ def read_affected(
     others: Sequence[Footprint] = (),
     *,
     confined: bool = False,
-    under_test: str = "",
+    under_test: Collection[str] = (),
 ) -> list[AffectedService]:
     """Return the services of a live cluster that any one of `footprints` covers, sorted by namespace and name.
 
@@ -129,12 +133,12 @@ def affected(
     pods: Sequence[Pod],
     slices: Iterable[EndpointSlice],
     others: Sequence[Footprint] = (),
-    under_test: str = "",
+    under_test: Collection[str] = (),
 ) -> list[AffectedService]:
     """Return the services whose Ready pods, or those of one of its ports, are all covered by one of `footprints`.
 
     A service that has no Ready pod now is left out, because the fault takes nothing from it. `others` are the
-    footprints of the faults that are in place at the same time. The workload `under_test`, such as
+    footprints of the faults that are in place at the same time. A workload `under_test`, such as
     "DaemonSet shop/agent", is a service whatever its kind.
     """
     others = [other.remaining(pods) for other in others]
@@ -176,7 +180,7 @@ def _pods_by_service_port(ready: Sequence[Pod], slices: Iterable[EndpointSlice])
     return [(key, list(members.values())) for (key, _), members in groups.items()]
 
 
-def _pods_by_workload(ready: Sequence[Pod], under_test: str) -> _Groups:
+def _pods_by_workload(ready: Sequence[Pod], under_test: Collection[str]) -> _Groups:
     groups: _Groups = defaultdict(list)
     for pod in ready:
         owner = pod.controller
@@ -186,7 +190,7 @@ def _pods_by_workload(ready: Sequence[Pod], under_test: str) -> _Groups:
                 groups[pod.namespace, pod.name, "Pod"].append(pod)
         elif owner.kind == "ReplicaSet" and revision:
             groups[pod.namespace, owner.name.removesuffix(f"-{revision}"), "Deployment"].append(pod)
-        elif owner.kind not in NON_SERVICE_OWNER_KINDS or f"{owner.kind} {pod.namespace}/{owner.name}" == under_test:
+        elif owner.kind not in NON_SERVICE_OWNER_KINDS or f"{owner.kind} {pod.namespace}/{owner.name}" in under_test:
             groups[pod.namespace, owner.name, owner.kind].append(pod)
     return groups
 

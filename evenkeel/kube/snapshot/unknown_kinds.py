@@ -45,6 +45,8 @@ def mark_if_it_runs_pods(obj: Object, spec: Any) -> None:
     group = obj.api_version.rpartition("/")[0]
     if "." not in group or _CONFIGURATION_GROUPS.search(group) or RUNS_PODS_ANNOTATION in obj.annotations:
         return
+    if not obj.name and spec is None:  # the settings of a tool, such as a Cluster of kind
+        return
     has_size = isinstance(spec, dict) and not _TOP_LEVEL_POD_FIELDS.isdisjoint(spec)
     if _KINDS_WITH_PODS.fullmatch(obj.kind) or (
         not _CONFIGURATION_KINDS.search(obj.kind) and (has_size or _has_pod_field(spec, MAX_DEPTH))

@@ -184,7 +184,11 @@ def _render(repository: Repository, release: helm.Release, files: Sequence[Path]
 def _release_name(repository: Repository, chart: Path) -> str:
     """Return the name in Chart.yaml, which unlike that of the directory is the same in every checkout."""
     metadata = next(iter(_read_values(repository, chart / "Chart.yaml")), {}) if chart.is_dir() else {}
-    name = str(metadata.get("name") or "release")
+    return as_release_name(str(metadata.get("name") or "release"))
+
+
+def as_release_name(name: str) -> str:
+    """Return the name with only the characters and the length that Helm allows for a release."""
     return re.sub(r"[^a-z0-9]+", "-", name.lower())[:_MAX_RELEASE_NAME_LENGTH].strip("-")
 
 

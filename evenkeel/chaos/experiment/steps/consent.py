@@ -8,7 +8,7 @@ import msgspec
 
 from evenkeel.base.profile import Profile, matches_any_glob
 from evenkeel.chaos.clients.probes import cordons
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.files.activities import is_namespace_name
@@ -65,8 +65,9 @@ def of_footprints(context: ExperimentContext, footprints: Sequence[Footprint]) -
     victims = [pod for pod in pods if _may_replace(footprints, pod)]
     # An enclosing block has checked its pods already, and may have staged an update itself.
     unchecked = [pod for pod in victims if not _may_replace(others, pod)]
+    under_test = [target.app for target in targeted(context)]
     return BlastRadius(
-        read_affected(context.rest, footprints, others, confined=confined, under_test=context.app),
+        read_affected(context.rest, footprints, others, confined=confined, under_test=under_test),
         footprints=footprints,
         overlaps=[*overlap.after_any_deletion(victims, pods), *overlap.without_grace_period(victims)],
         irreversible=staged_updates.refusals(context.rest, unchecked) or cordons.refusals(context, unchecked),

@@ -107,6 +107,7 @@ def recheck(run: ExperimentRun) -> None:
 
 
 def _accept(run: ExperimentRun, victim: Victim) -> None:
+    selection.require_labels(run.context, victim)
     radius = consent.blast_radius(run.context, run.fault, victim)
     if refused := refusals(run, victim, radius):
         raise RefusedError(refused)

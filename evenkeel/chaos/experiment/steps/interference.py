@@ -51,7 +51,7 @@ def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
 
 def record(run: ExperimentRun, change: OutsideChange) -> None:
     """Add a change to the run, unless it may be the fault: `chaos.observe` and a user's file can use any tool."""
-    if catalogue.is_built_in(run.fault) or run.victim.fields or change.is_autoscaling:
+    if catalogue.is_built_in(run.fault) or run.victim.fields or run.victim.uids or change.is_autoscaling:
         run.interference.append(Interference(str(change), _influence(run, change), change.subject))
 
 

@@ -107,7 +107,7 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
     edges = [replace(edge, caller=replace(resolve(rest, edge.caller), service="")) for edge in named_edges]
     on = settings.on
     if isinstance(on, NamedWorkloads):
-        on = NamedWorkloads(tuple(resolve(rest, app) for app in on.applications))
+        on = replace(on, applications=tuple(resolve(rest, app) for app in on.applications))
     context = ExperimentContext(
         cluster,
         rest,

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from evenkeel.chaos.context.aim import Aim, NamedNode, NamedPod, NamedWorkloads, NamedZone
+from evenkeel.chaos.context.aim import Aim, LabelledPods, NamedNode, NamedPod, NamedWorkloads, NamedZone
 from evenkeel.chaos.context.application import TEMPLATE_KINDS
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE
 
@@ -45,6 +46,17 @@ def select(context: ExperimentContext, fault: Fault) -> Victim:
             "choose another target, or leave out `on`"
         )
     return victim
+
+
+def require_labels(context: ExperimentContext, victim: Victim) -> None:
+    """Raise `ClusterError` if the labels by which the victim was chosen have moved, as they do in a failover."""
+    on = context.on
+    if isinstance(on, NamedPod | LabelledPods) and on.labels:
+        matching = {pod.metadata.uid for pod in app_pods.labelled_pods(context, on.labels)}
+        if not (victim.uid in matching if isinstance(on, NamedPod) else matching == set(victim.uids)):
+            raise NoVictimError(
+                f"the pods with {on.labels} have changed since {victim} was chosen; run the fault again"
+            )
 
 
 def is_hit(context: ExperimentContext, victim: Victim) -> bool:

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from evenkeel.chaos.context.aim import NamedPod
+from functools import partial
+
+from evenkeel.base.timing.waiting import run_concurrently
+from evenkeel.chaos.context.aim import LabelledPods, NamedPod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import restarts
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
-from evenkeel.chaos.faults.observers import Steps
-from evenkeel.chaos.faults.pods import app_pods
+from evenkeel.chaos.faults.observers import Poll, Steps
+from evenkeel.chaos.faults.pods import app_pods, unresponsive
+from evenkeel.chaos.faults.pods.pod_kill import other_pods_poller
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
@@ -43,7 +47,7 @@ class ContainerKill(Fault):
     title = "kill a container"
     targets = {"any": "the default container, as for kubectl, of the application's Ready pod with the fewest restarts"}
     application_targets = tuple(targets)
-    aims = (NamedPod,)
+    aims = (NamedPod, LabelledPods)
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC},
         permissions=(
@@ -53,7 +57,7 @@ class ContainerKill(Fault):
     )
     disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,), only_pods=True)
     timing = Timing(verify_timeout_s=60.0)
-    observers = (Steps(restarts.app_pod_steps),)
+    observers = (Poll(other_pods_poller), Steps(restarts.app_pod_steps))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the pod with the fewest restarts, because the kubelet's back-off grows with each one.
@@ -61,6 +65,8 @@ class ContainerKill(Fault):
         Raises:
             NoVictimError: No pod is Ready, or the selected pod reports no running container.
         """
+        if isinstance(context.on, LabelledPods):
+            return app_pods.labelled_victim(context, context.on.labels, target)
         ready = app_pods.ready_pods(context, sort_key=lambda pod: (pod.restarts, pod.name))
         pod = ready[0]
         name = default_container(pod)
@@ -70,16 +76,32 @@ class ContainerKill(Fault):
         return Victim.from_pods(pod, reason=reason, container=name)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        container_id = restarts.container_status(context, victim).container_id.rpartition("/")[2]
-        result = context.cluster.exec(victim.node, ["sh", "-c", KILL_SCRIPT, "sh", container_id])
-        if not result.stdout.split():
-            raise ClusterError(
-                f"can't kill the container: no process of container {container_id[:12]} "
-                f"of {victim} was found on {victim.node}: {result.stderr.strip()}"
-            )
+        run_concurrently(partial(_kill, context), _containers(context, victim))
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        return restarts.container_evidence(context, victim)
+        return {
+            f"{key} in {container.name}" if len(victim.names) > 1 else key: value
+            for container in _containers(context, victim)
+            for key, value in restarts.container_evidence(context, container).items()
+        }
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         return restarts.was_restarted(before, after)
+
+
+def _containers(context: ExperimentContext, victim: Victim) -> list[Victim]:
+    """Return a victim for each container that is hit. Raises `ClusterError` if a pod is gone."""
+    if victim.container:
+        return [victim]
+    pods = [unresponsive.current_pod(context, member) for member in victim.by_pod()]
+    return [Victim.from_pods(pod, container=default_container(pod)) for pod in pods]
+
+
+def _kill(context: ExperimentContext, victim: Victim) -> None:
+    container_id = restarts.container_status(context, victim).container_id.rpartition("/")[2]
+    result = context.cluster.exec(victim.node, ["sh", "-c", KILL_SCRIPT, "sh", container_id])
+    if not result.stdout.split():
+        raise ClusterError(
+            f"can't kill the container: no process of container {container_id[:12]} "
+            f"of {victim} was found on {victim.node}: {result.stderr.strip()}"
+        )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from evenkeel.chaos.context.aim import NamedPod, NamedWorkloads
+from evenkeel.chaos.context.aim import LabelledPods, NamedPod, NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults import pod_deletion, replacements
 from evenkeel.chaos.faults.disruption import Disruption
@@ -56,13 +56,15 @@ class PodKill(Fault):
         pod_deletion.GRACEFUL_DELETE_TARGET: "with its own grace period",
     }
     application_targets = tuple(targets)
-    aims = (NamedPod, NamedWorkloads)
+    aims = (NamedPod, LabelledPods, NamedWorkloads)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS, dry_run=pod_deletion.dry_run)
     allowed_scaling = (Scaling.UP,)
     disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,))
     observers = (Poll(other_pods_poller), Steps(replacement_steps))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
+        if isinstance(context.on, LabelledPods):
+            return app_pods.labelled_victim(context, context.on.labels, target)
         ready, *others = [app_pods.leaders_first(each) for each in targeted(context)]
         manner = "abruptly" if target == KILL_TARGET else "gracefully"
         share = "each workload" if others else f"{len(ready)} Ready"

@@ -43,13 +43,10 @@ class ProcessFreeze(Fault):
         return Victim.from_pods(app_pods.ready_pods(context)[0])
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        status = unresponsive.current_pod(context, victim).status
-        containers = [*(status.init_container_statuses or ()), *(status.container_statuses or ())]
-        running = [each for each in containers if not (each.state.waiting or each.state.terminated)]
-        ids = [each.container_id.rpartition("/")[2] for each in running]
+        ids = list(unresponsive.running_containers(unresponsive.current_pod(context, victim)).values())
         if not ids or not all(ids):  # an empty id would match every process of the node
             raise ClusterError(f"{victim} does not report its running containers; wait for its kubelet")
-        name = _timer_name(victim.uid)
+        name = timer_name(victim.uid)
         context.cluster.change_node(
             victim.node, name, freezing.freeze_script(name, ids), freezing.rollback_script(name)
         )
@@ -70,13 +67,14 @@ class ProcessFreeze(Fault):
 @rollback_action("thaw-pod")
 def thaw(cluster: Cluster, node: str, uid: str) -> None:
     """Let the frozen processes of the pod with this UID continue, if any are left."""
-    name = _timer_name(uid)
+    name = timer_name(uid)
     cluster.restore_node(node, name, freezing.rollback_script(name))
 
 
 def _process_states(context: ExperimentContext, victim: Victim) -> Counter[str]:
-    return Counter(shell(context.cluster, victim.node, freezing.state_script(_timer_name(victim.uid))).split())
+    return Counter(shell(context.cluster, victim.node, freezing.state_script(timer_name(victim.uid))).split())
 
 
-def _timer_name(uid: str) -> str:
+def timer_name(uid: str) -> str:
+    """Return the name of the node's timer that lets the processes of the pod with this UID continue."""
     return f"freeze-{pod_filter.checked_uid(uid)}"

@@ -26,6 +26,13 @@ def current_pod(context: ExperimentContext, victim: Victim) -> Pod:
     return pod
 
 
+def running_containers(pod: Pod) -> dict[str, str]:
+    """Return the runtime's id of each running container, by name. It is empty until the kubelet reports it."""
+    statuses = [*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ())]
+    running = [status for status in statuses if not (status.state.waiting or status.state.terminated)]
+    return {status.name: status.container_id.rpartition("/")[2] for status in running}
+
+
 def was_noticed(observation: Observation) -> bool:
     """Return whether the pod has become unready, or was restarted or deleted."""
     return replacements.POD_NOT_READY_EVENT in replacements.event_times(observation)
@@ -42,4 +49,5 @@ DISRUPTION = Disruption(safeguards=(app_pods.require_allowed_disruption,), only_
 # A container whose liveness probe kept failing backs off for up to five minutes.
 TIMING = Timing(observe_s=(10, 90), healthy_within_s=360)
 # No controller of Kubernetes replaces a pod for being unready, so only the clients' outage has a limit.
-OBSERVERS = (Steps(partial(replacements.replacement_steps, required=False)), Until(was_noticed))
+STEPS = Steps(partial(replacements.replacement_steps, required=False))
+OBSERVERS = (STEPS, Until(was_noticed))

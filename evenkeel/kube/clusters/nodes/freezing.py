@@ -17,9 +17,10 @@ from evenkeel.kube.clusters.nodes.timer import STATE_DIR
 
 MAX_SEARCHES = 50
 MAX_THAWS = 5
+IS_OF_RUNTIME = r"grep -qs -e crio-conmon- -e '^runc:\[' /proc/$pid/cgroup /proc/$pid/comm"
 
 # `inspect PID` sets $started, and $states to one letter for each thread. Source: proc_pid_stat(5).
-_INSPECT = """\
+INSPECT_SCRIPT = """\
 inspect() {
   states= started=
   for task in /proc/$1/task/*; do
@@ -43,7 +44,7 @@ def freeze_script(name: str, container_ids: Sequence[str]) -> str:
     """
     patterns = " ".join(f"-e {shlex.quote(each)}" for each in container_ids)
     return f"""\
-{_INSPECT}record={_record(name)}
+{INSPECT_SCRIPT}record={_record(name)}
 for id in {shlex.join(container_ids)}; do
   grep -qsF -e "$id" /proc/[0-9]*/cgroup || {{ echo "container $id has no process" >&2; exit 1; }}
 done
@@ -52,7 +53,7 @@ quiet=0
 for search in $(seq {MAX_SEARCHES}); do
   quiet=$((quiet + 1)) found=
   for pid in $(grep -lsF {patterns} /proc/[0-9]*/cgroup | cut -d/ -f3 | sort -n); do
-    grep -qs -e crio-conmon- -e '^runc:\\[' /proc/$pid/cgroup /proc/$pid/comm && continue
+    {IS_OF_RUNTIME} && continue
     inspect $pid
     case $states in
       *[RS]*) ;;
@@ -73,10 +74,15 @@ exit 1
 """
 
 
+def record_script(name: str, processes: Sequence[tuple[int, int]]) -> str:
+    """Return the script that records processes, each by its PID and its start time, for `rollback_script`."""
+    return "".join(f"echo {pid} {started} >> {_record(name)} || exit\n" for pid, started in processes)
+
+
 def state_script(name: str) -> str:
     """Return the script that prints "stopped", "running" or "gone" for each process that was frozen."""
     return f"""\
-{_INSPECT}sort -u {_record(name)} 2> /dev/null | while read -r pid since; do
+{INSPECT_SCRIPT}sort -u {_record(name)} 2> /dev/null | while read -r pid since; do
   inspect $pid
   [ "$started" = "$since" ] || states=
   case $states in *[RS]*) echo running ;; *[TtD]*) echo stopped ;; *) echo gone ;; esac
@@ -91,7 +97,7 @@ def rollback_script(name: str) -> str:
     anyway, and stop itself. It then gets the signal again.
     """
     return f"""\
-{_INSPECT}recorded() {{
+{INSPECT_SCRIPT}recorded() {{
   sort -rn {_record(name)} 2> /dev/null | while read -r pid since; do
     inspect $pid
     if [ "$started" = "$since" ]; then case $states in $1) echo $pid ;; esac; fi
