@@ -7,8 +7,6 @@ from functools import cache
 from pathlib import Path
 
 from evenkeel.base.profile.environments import DeclaredEnvironment, DeclaredSource
-from evenkeel.kube.objects.base import Object
-from evenkeel.kube.snapshot.unknown_kinds import runs_pods
 from evenkeel.sources.declared.declaration import Declaration
 from evenkeel.sources.formats import files, helm_chart
 from evenkeel.sources.grouping import Group
@@ -19,8 +17,7 @@ from evenkeel.sources.repository import Repository
 def declare(group: Group, paths: Sequence[Path]) -> DeclaredEnvironment | None:
     """Return the normalized declaration of a group that was found in `paths`, or None if it has no source."""
     parts = group.entry_point or group.parts
-    directories = (part for part in parts if part.plain and not _only_configures_tools(part))
-    manifests = {*group.borrowed_files, *(file for part in directories for file in _files_of(part))}
+    manifests = {*group.borrowed_files, *(file for part in parts if part.plain for file in _files_of(part))}
     sources = (*(part.declared for part in parts if part.declared), *_covering(parts[0].repository, manifests, paths))
     sources += tuple(_releases(parts))
     # What can't be rendered is declared too, so that it stays a gap until the user replaces or removes it.
@@ -34,12 +31,6 @@ def declare(group: Group, paths: Sequence[Path]) -> DeclaredEnvironment | None:
     return DeclaredEnvironment(
         sources=sources, destination=group.destination, skip=group.skipped, namespaces=group.namespaces
     )
-
-
-def _only_configures_tools(part: Part) -> bool:
-    """Return whether all documents are nameless and of unknown kinds, like kind's configuration or a kubeconfig."""
-    are_settings = all(type(obj) is Object and not (obj.name or obj.errors or runs_pods(obj)) for obj in part.objects)
-    return are_settings and not (part.problems or part.rendered.gaps)
 
 
 def _releases(parts: Sequence[Part]) -> Iterator[DeclaredSource]:

@@ -18,6 +18,7 @@ from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.snapshot.kustomize import remove_patches
 from evenkeel.kube.snapshot.owned_objects import without_owned
 from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.snapshot.unknown_kinds import runs_pods
 from evenkeel.sources import chart_hints, plain, workload_gaps
 from evenkeel.sources.formats.source import Source
 from evenkeel.sources.kustomize import has_kustomization
@@ -92,6 +93,13 @@ class Part:
         if self.plain or self.rendered.documents or not self.rendered.gaps:
             return False
         return not has_kustomization(self.path) and not os.path.exists(self.path / "Chart.yaml")
+
+    @property
+    def only_configures_tools(self) -> bool:
+        """Whether these are plain documents without a name and of unknown kinds, like the configuration of kind."""
+        objects = self.objects if self.plain else ()
+        are_settings = all(type(obj) is Object and not (obj.name or obj.errors or runs_pods(obj)) for obj in objects)
+        return bool(objects) and are_settings and not (self.problems or self.rendered.gaps)
 
     @property
     def workloads(self) -> list[Object]:

@@ -73,6 +73,7 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
     for part in result.parts:
         part.is_unused_variant = part.kind == helm_chart.KIND and part.path in installed
     result.parts += read_directories(repository, [file for file in inventory.files if file not in used])
+    result.parts = [part for part in result.parts if not part.only_configures_tools]
     result.parts += unused_files.embedded_workloads(repository, [f for f in manifest_files if f not in used])
     result.parts += unused_files.encrypted(repository, [file for file in loose_files if file not in used])
     if _may_have_unapplied_values(repository, inventory, result):

@@ -50,9 +50,9 @@ class Victim(msgspec.Struct, frozen=True):
         )
 
     def by_pod(self) -> list[Victim]:
-        """Return a victim with only the name and the UID of each of its pods."""
+        """Return a victim with only the name and the UID of each of its pods; none before any is chosen."""
         return [
-            Victim("Pod", name, self.namespace, uids=(uid,)) for name, uid in zip(self.names, self.uids, strict=True)
+            Victim("Pod", name, self.namespace, uids=(uid,)) for name, uid in zip(self.names, self.uids, strict=False)
         ]
 
     def __str__(self) -> str:
