@@ -15,6 +15,7 @@ from evenkeel.base.profile import Profile, on_kind
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.addresses import routes
 from evenkeel.chaos.clients.probes import user_probes
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -77,6 +78,9 @@ class Preview:
         if lacking := [str(resource) for resource in resources if resource.is_lacking]:
             raise ClusterError(f"this machine can't run {self.size}. {'. '.join(lacking)}")
         lines = [f"This machine's {resource}." for resource in resources if verbose or not resource.is_ample]
+        addressed = {reference.partition(":")[0] for reference in self._profile.addressed_services}
+        if absent := sorted(addressed - self._services.keys()):  # an operator may still create them
+            lines.append(f"The policy needs the address of {join_truncated(absent)}, which is in no manifest.")
         if self.size.untestable and not self.only_suites:
             untestable = ", ".join(scenario.label for scenario in self.size.untestable)
             lines.append(f"The run can't pass, because its cluster is too small for these scenarios: {untestable}.")
@@ -146,6 +150,9 @@ class Preview:
         for key, probes in profile.probes.items():
             if key in self._services:
                 user_probes.check_definitions(key, probes, self._services[key])
+        for name, _, port in (reference.partition(":") for reference in profile.addressed_services):
+            if name in self._services and self._services[name].spec.ports:
+                routes.select_port(self._services[name], port)
         for file in (*(journey.partition("::")[0] for journey in profile.journeys), self._locustfile):
             if file and not Path(file).exists():
                 raise ValueError(f"there is no journey or locustfile {file}; correct its path")
@@ -178,6 +185,9 @@ class Preview:
                 len(driven) * (total_s(scaling.until_ready()) + total_s(scaling.until_decision(scaling.down)))
             )
             yield f"Before the faults, Locust drives the autoscaler of {join_truncated(driven)}, in about {duration}."
+        clients = [Path(client).name for client in (*self._profile.journeys, self._locustfile) if client]
+        if clients:
+            yield f"Every fault is also measured with {join_truncated(clients)}."
         if self.suites:
             yield f"After the faults, your tests in {join_truncated(list(map(str, self.suites)))} run."
 

@@ -309,12 +309,12 @@ class _EnvironmentRun:
         run.loads = [load for load in run.loads if load.verdict is not model.Verdict.NOT_APPLICABLE]
 
     def _conclude(self, declared: Sequence[str]) -> int:
-        self._add_gaps()
         run = self.writer.run
+        if not self.request.only_suites:
+            self._add_gaps()
+            environment_results.mark_untestable(run, self.request.size.untestable)
         code = worst_exit_code(code for code, _ in self._outcomes)
         reasons = "; ".join(reason for each, reason in self._outcomes if each)
-        if not self.request.only_suites:
-            environment_results.mark_untestable(run, self.request.size.untestable)
         self._notes += environment_results.eviction_notes(run)
         environment_results.complete(run, self._obstacles, self._notes, declared)
         if code not in (0, EXIT_FAILED, EXIT_INTERRUPTED) and not run.problems:

@@ -7,16 +7,7 @@ from msgspec.structs import replace
 from evenkeel.base.profile.fields import Profile
 
 KIND = "kind"  # the name of the provider, and of its built-in profile
-_REAL_SYSTEM_KEYS = (
-    "nodes",
-    "probe_pods",
-    "prometheus",
-    "grafana",
-    "corroboration",
-    "stop",
-    "traffic",
-    "journeys",
-)
+_REAL_SYSTEM_KEYS = ("nodes", "probe_pods", "prometheus", "grafana", "corroboration", "stop")
 
 
 def applies(provider: str, environment: str) -> bool:
@@ -29,11 +20,21 @@ def adapt(profile: Profile) -> Profile:
     defaults = Profile()
     inside = {service: tuple(each for each in probes if not each.url) for service, probes in profile.probes.items()}
     probes = {service: each for service, each in inside.items() if each}
-    return replace(profile, probes=probes, **{key: getattr(defaults, key) for key in _REAL_SYSTEM_KEYS})
+    return replace(
+        profile,
+        probes=probes,
+        traffic=replace(profile.traffic, host="") if profile.traffic.service else defaults.traffic,
+        journeys=profile.journeys if profile.addresses else (),
+        **{key: getattr(defaults, key) for key in _REAL_SYSTEM_KEYS},
+    )
 
 
 def ignored(profile: Profile) -> list[str]:
     """Return what `adapt` removes from this profile, in words."""
     adapted = adapt(profile)
-    keys = [f"`{key}`" for key in _REAL_SYSTEM_KEYS if getattr(profile, key) != getattr(adapted, key)]
-    return keys if adapted.probes == profile.probes else [*keys, "the probes with `url`"]
+    descriptions = {key: f"`{key}`" for key in _REAL_SYSTEM_KEYS} | {
+        "probes": "the probes with `url`",
+        "traffic": "`traffic.host`" if profile.traffic.service else "`traffic` without `service`",
+        "journeys": "`journeys` without `addresses`",
+    }
+    return [text for key, text in descriptions.items() if getattr(profile, key) != getattr(adapted, key)]

@@ -8,17 +8,15 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from evenkeel.base.profile.fields import Probe
+from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.probes import routes, user_probes
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.manifests import NODE_PORTS
 from evenkeel.chaos.load.traffic import MAX_DURATION_S, STEERED, Traffic
-from evenkeel.chaos.safety.rollback import rollback, rollback_action
-from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.kube.objects.workload import Deployment
-from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.kube.rest import resource_path
 
 NO_TRAFFIC = "give its Service an HTTP request under `probes` in the policy, or add `traffic`"
 _ONE_USER = Traffic(shape=STEERED, host="", peak=1.0, base=1.0, per_user=1.0, hold=MAX_DURATION_S)
@@ -42,6 +40,7 @@ def candidates(context: LoadContext, deployment: Deployment) -> Iterator[Traffic
             break
     users = locustfile.configured(context.settings, context.profile)
     if users is not None and users.host:  # the hosts in the file itself may be real systems
+        relay.connect_policy(context.settings)
         yield replace(_ONE_USER, user="locustfile", host=users.host, locustfile=users)
 
 
@@ -74,16 +73,5 @@ def _request(probe: Probe) -> dict[str, object]:
 
 
 def _url(context: LoadContext, service: Service, port: ServicePort) -> str:
-    """Return the base URL on loopback, without a final slash, of a Service's port. It need not respond at once."""
-    metadata = {"namespace": service.namespace, "name": context.namespace}
-    context.record_rollback(rollback(remove_service, f"remove Service {context.namespace}", context.cluster, metadata))
-    ports = [{"port": 80, "targetPort": port.target, "nodePort": NODE_PORTS[0]}]
-    spec = {"type": "NodePort", "selector": service.spec.selector, "ports": ports}
-    context.rest.post(resource_path("services", service.namespace), {"metadata": metadata, "spec": spec})
-    return context.node_port_url()
-
-
-@rollback_action("delete-load-service")
-def remove_service(cluster: Cluster, namespace: str, name: str) -> None:
-    """Delete the Service through which a load test reached the user's pods. Raises `RestError`."""
-    Rest.for_cluster(cluster).delete(resource_path("services", namespace, name))
+    host, local_port = relay.connect(context.cluster, f"{service.namespace}/{service.name}:{port.port}")
+    return f"http://{host}:{local_port}"

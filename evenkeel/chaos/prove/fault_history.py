@@ -88,7 +88,9 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
         outermost, *inner = self.blocks
         trial = None if self.trial is None else self.trial.restored()
         has_own_requests = outermost.probes.since < inf and outermost.applications
-        shown = [] if trial is None or has_own_requests else targets(self.application, trial, outermost.clock)
+        shown = [] if trial is None else targets(self.application, trial, outermost.clock)
+        if has_own_requests:  # they take the place of the plan's probes, but not of its journeys
+            shown = [target for target in shown if target.kind == outages.KIND]
         conclusion = judge(outermost, policy, shown)
         only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
         if any(subject.dependency and not self.application.call(subject).soft for subject in self.fault.subjects):

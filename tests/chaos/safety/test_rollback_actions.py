@@ -17,7 +17,6 @@ from tests.chaos.safety.file_actions import remove
 ACTION_NAMES = {
     "delete-helper-pod",
     "delete-load-namespace",
-    "delete-load-service",
     "delete-probe-config-maps",
     "delete-probe-pods",
     "delete-probe-secrets",

@@ -107,7 +107,9 @@ class Relay:
                 raise AddressError(f"an address needs pods/exec in namespace {namespace}; grant `create` and `get`")
         serving = {pod.spec.node_name for app in context.applications for pod in context.about(app).app_pods()}
         last = self._pod.node if self._pod else ""
-        candidates.sort(key=lambda placement: (placement.name == last, placement.name in serving))
+        candidates.sort(
+            key=lambda placement: (placement.name == last, not placement.is_spared, placement.name in serving)
+        )
         self._delete_unused_pods()
         *_, pod = self._pods.start(candidates, len(self._pods.clients) + 1)
         if pod is self._pod:

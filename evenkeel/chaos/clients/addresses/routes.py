@@ -39,14 +39,15 @@ def find(rest: Rest, reference: str) -> tuple[str, int]:
         others = join_truncated(sorted(services)) or "none"
         raise AddressError(f"there is no Service {namespace}/{name}; that namespace has {others}")
     if service.spec.cluster_ip not in ("", "None"):
-        return service.spec.cluster_ip, _port(service, wanted).port
+        return service.spec.cluster_ip, select_port(service, wanted).port
     host = f"{name}.{namespace}.svc"
     if wanted.isdigit() and not service.spec.ports:
         return host, int(wanted)
-    return host, _pod_port(rest, service, _port(service, wanted))
+    return host, _pod_port(rest, service, select_port(service, wanted))
 
 
-def _port(service: Service, wanted: str) -> ServicePort:
+def select_port(service: Service, wanted: str) -> ServicePort:
+    """Return the TCP port with that name or number, or else the only one. Raises `AddressError`."""
     ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
     matching = [port for port in ports if wanted in ("", str(port.port), port.name)]
     if len(matching) != 1:

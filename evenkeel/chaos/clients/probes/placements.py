@@ -37,6 +37,7 @@ class Placement(msgspec.Struct, frozen=True):
     architecture_guessed: bool = False  # whether the architecture is a guess
     settings: ProbePodSettings = ProbePodSettings()
     in_mesh: bool = False
+    is_spared: bool = False  # no plan disrupts its node
     identity: Mapping[str, int] = {}  # the application's user and groups, which admission has accepted
     tolerations: Sequence[Mapping[str, Any]] = ()  # the application's
 
@@ -159,4 +160,9 @@ def find(rest: Rest, avoided: Collection[str], near: str = "") -> list[Placement
     ]
     nodes.sort(key=lambda node: (node.name != near, node.control_plane, node.spec.unschedulable, node.name))
     ordered = nodes[:1] + sorted(nodes[1:], key=lambda node: (node.control_plane, node.zone == nodes[0].zone))
-    return [Placement(node.name, node.address, node.status.node_info.architecture, node.image) for node in ordered]
+    return [
+        Placement(
+            node.name, node.address, node.status.node_info.architecture, node.image, is_spared=node.is_for_prerequisites
+        )
+        for node in ordered
+    ]
