@@ -178,6 +178,7 @@ def test_the_probes_of_other_environments_are_left_out(
     [
         "probes: {shop/web: [{url: 'https://real.example/'}]}",
         "traffic: {locustfile: users.py, host: 'https://real.example'}",
+        "traffic: {locustfile: users.py, host: 'https://real.example', service: shop/web}",
         "journeys: ['real.example.py::buy']",
         "prometheus: {url: 'https://real.example'}",
         "grafana: {url: 'https://real.example'}",

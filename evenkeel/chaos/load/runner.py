@@ -122,7 +122,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     history.cpu_usage.append(cluster.cpu_usage())
     try:
         if not (variant == OWN_SERVICE_VARIANT or cluster.confined_to):  # the block refuses a confined run
-            node_port_url(cluster)
+            node_port_url(cluster)  # only our own clusters have one, so no shared database gets a flood of writes
         with around_scenario(block):
             context = _create_context(block.run, settings, variant)
             context.rates = rates
