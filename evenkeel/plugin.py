@@ -40,7 +40,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_load_initial_conftests(early_config: pytest.Config, args: list[str]) -> None:
     """With `--evenkeel`, load Evenkeel's plugins. With `--allow-disruption`, set the policy's `addresses`."""
     if any(str(argument).endswith("-allow-disruption") for argument in args):
-        from evenkeel.testing import early_addresses
+        from evenkeel import early_addresses
 
         early_addresses.export_for_arguments(early_config, args)
     if early_config.known_args_namespace.evenkeel:

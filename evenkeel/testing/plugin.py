@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from evenkeel import early_addresses
 from evenkeel.audit import pytest_options
-from evenkeel.testing import early_addresses, marker
+from evenkeel.testing import marker
 from evenkeel.testing.running_test import ITEM_KEY, RunningTest
 
 if TYPE_CHECKING:

@@ -14,7 +14,7 @@ class PodSelector:
     takes_all: bool
 
     def __post_init__(self) -> None:
-        if not isinstance(self.labels, str) or not self.labels.strip():  # an empty one would match every pod
+        if not self.labels or not self.labels.strip():  # an empty one would match every pod
             raise ValueError(f"{self.labels!r} is no label selector: write one as for `kubectl -l`, such as 'app=web'")
 
 

@@ -13,7 +13,7 @@ from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.recording import MAX_SATURATED_TIME_FRACTION, LocustRun, Status, saturated_fraction
 from evenkeel.chaos.clients.traffic.user_traffic import CPU_HINT, OTHER_NAMES, TOO_MANY_NAMES
 from evenkeel.chaos.history import path_gaps
-from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.calls import RESOLUTION_S, Call
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
 
 CHECK_NAME = "locustfile"
@@ -68,6 +68,6 @@ def _problems(
         problems += [
             f"{name} still failed at the end"
             for name, calls in evaluated.items()
-            if outages.is_failing(calls, recording.until, outages.RESOLUTION_S)
+            if outages.is_failing(calls, recording.until, RESOLUTION_S)
         ]
     return problems

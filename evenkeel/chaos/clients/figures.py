@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD, compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history import path_gaps
-from evenkeel.chaos.history.calls import Call, CallHistory, by_name
+from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory, by_name
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.latency import quantile
 from evenkeel.chaos.history.poll_history import NEVER
@@ -126,7 +126,7 @@ def max_outage_s(span: Span) -> float:
     later = by_name(call for call in span.history.calls if call.start > span.end)
     longest_s = compute_outage(calls, since=span.start, until=span.end).at_most
     for name, named in by_name(calls).items():
-        if any(call.error or call.duration_s > outages.RESOLUTION_S for call in named):
+        if any(call.error or call.duration_s > RESOLUTION_S for call in named):
             named += _until_recovery(named, later.get(name, ()))
             _require_path(span.history, span.end, named[-1].end)
             outage = compute_outage(named, since=span.start, until=span.end)
@@ -168,7 +168,7 @@ def _released_calls(span: Span) -> set[Call]:
         for calls in by_name(span.history.calls).values():
             unaided = [call.duration_s for call in calls if call.ok and fault.injected <= call.end <= fault.lifted]
             slowest_s = max(unaided, default=0.0)
-            explained_s = min(slowest_s + outages.RESOLUTION_S, 2 * slowest_s + JITTER_S)
+            explained_s = min(slowest_s + RESOLUTION_S, 2 * slowest_s + JITTER_S)
             released.update(call for call in _waiting(calls, fault.lifted) if call.ok and call.duration_s > explained_s)
     return released
 
@@ -178,7 +178,7 @@ def _require_own_recovery(span: Span, hint: str = RECOVERY_HINT) -> None:
     for lifted in (fault.lifted for fault in _lifted_faults(span)):
         for name, calls in by_name(span.history.between(span.start, span.end)).items():
             is_waiting = bool(_waiting([call for call in span.history.calls if call.name == name], lifted))
-            if is_waiting or outages.is_failing(calls, lifted, outages.RESOLUTION_S):
+            if is_waiting or outages.is_failing(calls, lifted, RESOLUTION_S):
                 raise NotMeasuredError(
                     f"{name} was still {'waiting' if is_waiting else 'failing'} when the fault was rolled back; {hint}"
                 )
@@ -195,7 +195,7 @@ def _waiting(calls: Sequence[Call], at: float) -> list[Call]:
 
 
 def _is_late(duration_s: float, usual_s: float) -> bool:
-    return duration_s > 2 * usual_s + outages.RESOLUTION_S
+    return duration_s > 2 * usual_s + RESOLUTION_S
 
 
 def _until_recovery(calls: Sequence[Call], later: Sequence[Call]) -> Sequence[Call]:
@@ -238,7 +238,7 @@ def _representative_calls(span: Span) -> list[Call]:
             start, end = max(fault.injected, span.start), min(step, span.end)
             made = span.history.between(start, end)
             pause_s = _longest_pause_s(made, start, end)
-            if pause_s > max(outages.RESOLUTION_S + JITTER_S, (end - start) / 2) and all(call.ok for call in made):
+            if pause_s > max(RESOLUTION_S + JITTER_S, (end - start) / 2) and all(call.ok for call in made):
                 raise NotMeasuredError(
                     f"no call was made for {pause_s:.1f} of a fault's {end - start:.1f} s; {MORE_CALLS_HINT}"
                 )

@@ -9,6 +9,8 @@ from msgspec import Struct
 
 from evenkeel.chaos.history.fault_times import FaultTimes
 
+RESOLUTION_S = 1.0  # a shorter time without a success is not held against a lower limit
+
 
 class Call(Struct, frozen=True, gc=False):
     """A probe, a request, a write or a call of a function that has ended. `error` is empty if it succeeded."""

@@ -8,12 +8,10 @@ from typing import TypeVar
 
 from msgspec import Struct
 
-from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.calls import RESOLUTION_S, Call
 
 AnyCall = TypeVar("AnyCall", bound=Call)
 Period = tuple[float, float]
-
-LONG_DELAY_S = 1.0  # the resolution of a client that has no fixed rate
 
 
 class PathGaps(Struct, frozen=True):
@@ -26,7 +24,7 @@ class PathGaps(Struct, frozen=True):
     def hides(self, call: Call) -> bool:
         """Return whether the path may have decided the outcome or the duration of a call."""
         delays = _during(self.delays, call)
-        if any(end - start > LONG_DELAY_S for start, end in delays):
+        if any(end - start > RESOLUTION_S for start, end in delays):
             return True
         if call.ok:
             return bool(_during(self.unseen_failures, call))

@@ -77,7 +77,7 @@ def check_prove(snapshot: Snapshot, profile: Profile, matrix: Matrix, namespace:
     rows = [row for row in matrix.rows if row.name.startswith(f"{namespace}/")]
     if not snapshot.live or not rows:
         return
-    settings = SimpleNamespace(read_snapshot=lambda: snapshot, load_profile=lambda: profile, environment="")
+    settings = SimpleNamespace(read_snapshot=lambda: snapshot, load_profile=lambda: profile, cluster="", environment="")
     application = estimation.estimate(cast("Settings", settings), Scope(namespaces=[namespace])).application
     planned = {name: service.row for name, service in application.services.items()}
     assert {row.name: planned.pop(row.name, None) for row in rows} == {row.name: row for row in rows}

@@ -42,10 +42,10 @@ class ExecStream:
             elif isinstance(event, events.CloseConnection):
                 raise ConnectionError("the command has ended")
             elif isinstance(event, events.BytesMessage):
-                message = self._channel + event.data
-                self._channel = b"" if event.message_finished else message[:1]
-                if message.startswith(STDOUT):
-                    return message[1:]
+                data = self._channel + event.data
+                self._channel = b"" if event.message_finished else data[:1]
+                if data.startswith(STDOUT):
+                    return data[1:]
 
     async def _upgrade(self, request: events.Request) -> None:
         self._send(request)

@@ -20,8 +20,8 @@ from msgspec.structs import replace
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.addresses import messages
 from evenkeel.chaos.clients.addresses.messages import HEARTBEAT_S, Config
-from evenkeel.chaos.history.calls import CallHistory
-from evenkeel.chaos.history.path_gaps import LONG_DELAY_S, PathGaps, Period, add_period
+from evenkeel.chaos.history.calls import RESOLUTION_S, CallHistory
+from evenkeel.chaos.history.path_gaps import PathGaps, Period, add_period
 from evenkeel.kube.clusters.cluster import ClusterError
 
 JITTER_S = 0.25  # by which a busy machine may delay the forwarder or a heartbeat
@@ -79,7 +79,7 @@ class PathLog:
     def _note_use(self, at: float) -> None:
         self._used_at = at
         # A forwarder that did not run sees its clients only afterwards.
-        self._is_delay_felt = self._is_delay_felt or at < self._delays[-1][1] + LONG_DELAY_S
+        self._is_delay_felt = self._is_delay_felt or at < self._delays[-1][1] + RESOLUTION_S
 
     def _is_overdue(self, now: float) -> bool:
         return now > self.confirmed_at + HEARTBEAT_S + self._round_trip_s + JITTER_S

@@ -10,8 +10,7 @@ from contextlib import closing
 from functools import partial
 
 from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, is_unfinished
-from evenkeel.chaos.clients.traffic.outages import RESOLUTION_S
-from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
 from evenkeel.chaos.history.poll_history import NEVER
 
 TICK_S = 0.05

@@ -32,10 +32,9 @@ from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S, ProbePods
 from evenkeel.chaos.clients.probes.served import LOGIN_PAGE, Sent
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
-from evenkeel.chaos.clients.traffic.outages import RESOLUTION_S
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.state import state_directory
 

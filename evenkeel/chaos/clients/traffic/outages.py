@@ -13,12 +13,11 @@ import msgspec
 
 from evenkeel.base.result.model import Experiment, Latency, Target, Verdict
 from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD, Outage, compute_outage, is_relapse
-from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.calls import RESOLUTION_S, Call
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
 
 KIND = "traffic"
 MIN_REQUESTS = 3  # of one name during the fault
-RESOLUTION_S = 1.0  # a shorter time without a success is not held against a lower limit
 MORE_REQUESTS_HINT = "add users, or list it under traffic.observe_only in the policy"
 
 

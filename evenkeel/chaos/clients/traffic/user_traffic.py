@@ -21,7 +21,7 @@ from evenkeel.chaos.clients.traffic.recording import (
     is_cpu_bound,
 )
 from evenkeel.chaos.history import path_gaps
-from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
 
 OTHER_NAMES = "(other requests)"  # as in loadtests/run_locustfile.py
 POLL_S = 0.2
@@ -127,7 +127,7 @@ class UserTraffic:
             start,
             recording.until,
             recording.in_flight(traffic.timeout_s),
-            [(last.at, status.at) for last, status in pairwise(statuses) if status.timer_lag_s > outages.RESOLUTION_S],
+            [(last.at, status.at) for last, status in pairwise(statuses) if status.timer_lag_s > RESOLUTION_S],
             "; ".join(filter(None, problems)),
             unmeasured=recording.unmeasured(traffic.timeout_s),
         )
