@@ -70,7 +70,9 @@ def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> No
     ):
         return
     known = {uid for victim in victims for uid in victim.uids} | {pod.uid for pod in changes[-1].new or ()}
-    gone = [pod for pod in changes[0].old or () if pod.ready and pod.uid not in known]
+    # A fault that is aimed at a pod may hit its whole node, whose other pods Kubernetes then evicts.
+    hit_nodes = {node for other in runs for node in other.disrupted_nodes}
+    gone = [pod for pod in changes[0].old or () if pod.ready and pod.uid not in known and pod.node not in hit_nodes]
     with suppress(ClusterError):
         if (
             not gone
