@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+import time
 from collections.abc import Generator, Iterator
 from contextlib import suppress
 from typing import TYPE_CHECKING
@@ -195,6 +196,18 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(item, "runtest", run_under_faults)
         return (yield)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
+    """Say if the relay may have failed a test. Only the calls of a client can be set aside, not the test's own."""
+    if call.excinfo is None or _CHAOS_KEY not in item.config.stash:
+        return
+    from evenkeel.chaos.clients.addresses.process import forwarder
+    from evenkeel.chaos.history.calls import Call
+
+    if forwarder.gaps().hides(Call(item.name, time.monotonic() - call.duration, call.duration, "failed")):
+        call.excinfo.value.add_note("The relay to the Services was slow or interrupted during this test.")
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:

@@ -19,7 +19,7 @@ class PathGaps(Struct, frozen=True):
 
     delays: Sequence[Period] = ()
     cuts: Sequence[Period] = ()  # it ended connections
-    unseen_failures: Sequence[Period] = ()  # it accepted connections that the Service did not
+    unseen_failures: Sequence[Period] = ()  # connections failed in a way that may look like a success
 
     def hides(self, call: Call) -> bool:
         """Return whether the path may have decided the outcome or the duration of a call."""
@@ -31,28 +31,33 @@ class PathGaps(Struct, frozen=True):
         delayed_s = sum(min(end, call.end) - max(start, call.start) for start, end in delays)
         return delayed_s > call.duration_s / 2 or bool(_during(self.cuts, call))
 
+    def was_cut_since(self, moment: float) -> bool:
+        """Return whether a connection that was open at that time may have been ended by the path."""
+        return bool(self.cuts) and self.cuts[-1][1] >= moment
+
     def split(self, calls: Iterable[AnyCall]) -> tuple[list[AnyCall], list[Period]]:
         """Return the measured calls, and a period for each series of the others. `calls` are ordered by their start.
 
         After a cut, failures count again only once a call of the same name has succeeded, because a client may never
-        reconnect.
+        reconnect. The same holds if the end of an outage was hidden, or else two outages would seem to be one.
         """
         if not (self.delays or self.cuts or self.unseen_failures):
             return list(calls), []
         measured: list[AnyCall] = []
         unmeasured: list[Period] = []
-        disconnected: set[str] = set()
+        failing: dict[str, bool] = {}  # by name, for its last measured call
+        awaiting_success: set[str] = set()
         is_in_series = False
         for call in calls:
-            if call.ok:
-                disconnected.discard(call.name)
-            elif _during(self.cuts, call):
-                disconnected.add(call.name)
-            is_hidden = call.name in disconnected or self.hides(call)
+            is_hidden = self.hides(call) or (not call.ok and call.name in awaiting_success)
             if is_hidden:
                 add_period(unmeasured, unmeasured[-1][0] if is_in_series else call.start, call.end)
+                if _during(self.cuts, call) or (call.ok and failing.get(call.name)):
+                    awaiting_success.add(call.name)
             else:
                 measured.append(call)
+                failing[call.name] = not call.ok
+                awaiting_success.discard(call.name)
             is_in_series = is_hidden
         return measured, unmeasured
 

@@ -17,7 +17,8 @@ from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.chaos.result import FAIL, PASS, Result
 
-MAX_UNMEASURED_S = 15.0  # enough for the relay to reach another API server
+MAX_UNMEASURED_S = 3.0
+MAX_UNMEASURED_IN_POWER_CUT_S = 15.0  # enough for the relay to reach another API server
 UNUSED = "no request makes that call; add one that does under `probes` in the policy"
 UNSEEN = "only its pods and health checks were watched; add a request under `probes` in the policy, or a journey"
 
@@ -87,10 +88,11 @@ def omission(
 
 def _relay_gaps(trial: Trial, relevant: Sequence[Requests]) -> Iterator[str]:
     """Yield the user's clients that have missed too much. Real requests from within the cluster bridge a short gap."""
+    limit_s = MAX_UNMEASURED_IN_POWER_CUT_S if trial.fault.cuts_power else MAX_UNMEASURED_S
     is_bridged = any(requests.is_real and not requests.is_users for requests in relevant)
     for requests in relevant:
         if periods := trial.unmeasured(requests):
-            is_short = sum(end - start for start, end in periods) <= MAX_UNMEASURED_S
+            is_short = sum(end - start for start, end in periods) <= limit_s
             has_resumed = bool(requests.started_between(periods[-1][1], inf))
             if not (is_bridged and is_short and has_resumed):
                 yield f"{requests.name}: {path_gaps.describe(periods)}"

@@ -17,6 +17,7 @@ from evenkeel.base.profile import on_kind
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients.addresses import relay
+from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement, require_address
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import network_policy, placements, routes, served, service_requests, startup
@@ -97,8 +98,7 @@ class Traffic:
         self._follower.start()
         relay.connect_policy(self._settings)
         if on_kind.applies(self._settings.cluster, self._settings.environment):
-            for reference in self._profile.journeys:
-                require_address(reference)
+            self._require_addresses()
         for journey in self._journeys:
             self._stack.callback(journey.stop)
             journey.start()
@@ -115,6 +115,17 @@ class Traffic:
         self._warn_if_blocked([*choice.rejected, *sent])
         # What has never succeeded would look like the damage of the first fault.
         self.targets = [request.target for request in sent if request.has_succeeded]
+
+    def _require_addresses(self) -> None:
+        """Try each of the user's clients alone. One that calls a real system would pass every fault on kind."""
+        for reference in self._profile.journeys:
+            require_address(reference)
+        users = locustfile.configured(self._settings, self._profile)
+        if users is not None and users.service and not self._settings.locust_host:
+            started = time.monotonic()
+            with self.with_locust():
+                if not forwarder.was_used_since(started):
+                    raise locustfile.LocustfileError(users, "it sent nothing to this cluster; use paths, not full URLs")
 
     def _note_responses(self, sent: Sequence[Sent]) -> None:
         allowed = service_requests.allowed_routes(self._profile)

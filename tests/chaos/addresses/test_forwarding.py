@@ -148,11 +148,18 @@ def test_a_refusal_by_the_service_is_not_the_fault_of_the_path() -> None:
     assert not forwarder.gaps().cuts
 
 
-def test_a_bare_connect_to_a_service_that_is_down_is_no_success() -> None:
+@pytest.mark.parametrize("data", [b"", b"event"])
+def test_a_call_that_awaits_no_response_is_no_success_if_the_service_is_down(relays: Relays, data: bytes) -> None:
+    def send() -> None:
+        with connect(address) as connection:
+            connection.sendall(data)
+
     address = address_of(NOBODY)
-    for _ in range(20):
-        call = timed(lambda: connect(address).close())
-        assert call.error or wait_until(lambda call=call: forwarder.gaps().hides(call), PATIENCE_S)  # type: ignore[misc]
+    relays[0].send_signal(signal.SIGSTOP)  # a cluster is farther away than this process
+    assert timed(send).ok
+    time.sleep(0.5)
+    relays[0].send_signal(signal.SIGCONT)
+    assert wait_until(lambda: bool(forwarder.gaps().unseen_failures), PATIENCE_S)
 
 
 @pytest.mark.parametrize("harm", [signal.SIGKILL, signal.SIGSTOP])
@@ -222,3 +229,18 @@ def test_the_port_closes_when_its_run_is_killed() -> None:
         connect(address).close()
         run.kill()
     assert wait_until(lambda: not timed(lambda: connect(address).close()).ok, PATIENCE_S)
+
+
+def test_neither_side_takes_an_interrupted_stream_for_a_whole_one(relays: Relays) -> None:
+    uploads: list[Call] = []
+
+    def store(connection: socket.socket) -> None:
+        connection.recv(1)
+        relays[0].kill()
+        uploads.append(timed(partial(read_all, connection)))
+
+    with serving(store) as server, connect(address_of(server)) as connection:
+        download = timed(lambda: (connection.send(b"?"), read_all(connection)))
+        assert wait_until(lambda: bool(uploads), PATIENCE_S)
+    assert uploads[0].error
+    assert forwarder.gaps().hides(download)

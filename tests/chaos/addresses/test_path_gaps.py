@@ -10,6 +10,7 @@ from evenkeel.base import profile
 from evenkeel.base.profile import addresses, policy_file
 from evenkeel.chaos.clients.addresses.messages import Event, Heartbeat, Used
 from evenkeel.chaos.clients.addresses.process import PathLog
+from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.path_gaps import PathGaps
 
@@ -80,3 +81,9 @@ def test_a_policy_that_was_only_found_sets_no_variable(tmp_path: Path) -> None:
     assert profile.load(policy=policy).addressed_services == ["shop/web"]
     with pytest.raises(profile.ProfileError):
         policy_file.find_for_cluster(None, [tmp_path])
+
+
+def test_two_outages_do_not_become_one_when_the_successes_between_them_are_hidden() -> None:
+    calls = [Call("query", second, 0.5, error.strip()) for second, error in enumerate("x    x ")]
+    measured, _ = PathGaps(delays=[(1, 4.5)]).split(calls)
+    assert compute_outage(measured).proven_s == 0.5

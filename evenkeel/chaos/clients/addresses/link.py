@@ -21,8 +21,8 @@ from evenkeel.chaos.clients.addresses.messages import HEADER, MAX_PAYLOAD, WINDO
 
 MAX_CONNECTIONS = 4096  # as in relay.c
 HALF_CLOSED_S = 60.0  # of silence, after which the client is taken to be gone, as by Linux's tcp_fin_timeout
-BARE_CONNECT_S = 0.1  # a client that leaves this soon, without a word, only wanted to know whether it can connect
-BARE_RESPONSE_S = 1.0
+AT_ONCE_S = 0.1  # a client that leaves this soon may not wait for a response, and so not see a refusal
+BARE_CONNECT_S = 1.0  # for a server to react to a client that has only connected
 _RESET_ON_CLOSE = struct.pack("ii", 1, 0)
 
 
@@ -121,7 +121,7 @@ class Connection(asyncio.Protocol):
         self._accepted = time.monotonic()
         self._credit = WINDOW  # the bytes that the relay still takes
         self._delivered = 0  # the bytes for which the relay has had no credit yet
-        self._is_client_behind = self._is_cut = self._is_bare = self._has_carried = False
+        self._is_client_behind = self._is_cut = self._has_sent = self._has_response = self._left_at_once = False
         self._has_client_ended = self._has_server_ended = False
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -138,7 +138,7 @@ class Connection(asyncio.Protocol):
         if self._link is None:
             self.reset()
             return
-        self._has_carried = True
+        self._has_sent = True
         for start in range(0, len(data), MAX_PAYLOAD):
             self._link.send(Frame.DATA, self._number, data[start : start + MAX_PAYLOAD])
         self._credit -= len(data)
@@ -148,8 +148,10 @@ class Connection(asyncio.Protocol):
     def eof_received(self) -> bool:
         now = time.monotonic()
         self._has_client_ended = True
-        self._is_bare = not self._has_carried and now - self._accepted < BARE_CONNECT_S
-        self.deadline = now + (BARE_RESPONSE_S if self._is_bare else HALF_CLOSED_S)
+        self._left_at_once = now - self._accepted < AT_ONCE_S
+        self.deadline = now + (
+            BARE_CONNECT_S if self._left_at_once and not (self._has_sent or self._has_response) else HALF_CLOSED_S
+        )
         if self._link is not None:
             self._link.send(Frame.END, self._number)
             self._close_if_ended()
@@ -165,7 +167,7 @@ class Connection(asyncio.Protocol):
     def connection_lost(self, error: Exception | None) -> None:
         if self._is_cut:
             report(messages.Cut(time.monotonic()))
-        if self._is_bare and not self._has_carried:
+        if self._left_at_once and not self._has_response:
             report(messages.UnseenFailure(self._accepted))
         if self._link is not None:
             self._link.send(Frame.RESET, self._number)
@@ -177,7 +179,7 @@ class Connection(asyncio.Protocol):
             return
         match kind:
             case Frame.DATA:
-                self._has_carried = True
+                self._has_response = True
                 self.deadline = time.monotonic() + HALF_CLOSED_S if self._has_client_ended else math.inf
                 self._transport.write(payload)
                 self._delivered += size
@@ -187,7 +189,7 @@ class Connection(asyncio.Protocol):
                 if self._credit > 0 and not self._has_client_ended:
                     self._transport.resume_reading()
             case Frame.END:
-                self._has_carried = self._has_server_ended = True
+                self._has_response = self._has_server_ended = True
                 self._transport.write_eof()
                 self._close_if_ended()
             case Frame.RESET:
@@ -208,6 +210,7 @@ class Connection(asyncio.Protocol):
         It stays half open. A client that keeps it in a pool may fail much later, and that moment is reported too.
         """
         report(messages.Cut(time.monotonic()))
+        report(messages.UnseenFailure(time.monotonic()))  # the client may take a part of a response for the whole
         self._detach()
         self._is_cut = True
         if self._has_client_ended:

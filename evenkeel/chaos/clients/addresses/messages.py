@@ -74,7 +74,7 @@ class Cut(Struct, tag=True, array_like=True):
 
 
 class UnseenFailure(Struct, tag=True, array_like=True):
-    """A client has only connected, which always succeeds on loopback, and the Service did not respond."""
+    """A connection has failed, perhaps unnoticed by its client: connecting and sending always succeed on loopback."""
 
     at: float
 

@@ -17,7 +17,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients.addresses import messages
 from evenkeel.chaos.clients.addresses.messages import HEARTBEAT_S, Config
 from evenkeel.chaos.history.calls import RESOLUTION_S, CallHistory
@@ -26,6 +26,7 @@ from evenkeel.kube.clusters.cluster import ClusterError
 
 JITTER_S = 0.25  # by which a busy machine may delay the forwarder or a heartbeat
 TIMEOUT_S = 20.0
+REPORT_TIMEOUT_S = 3.0
 POLL_S = 0.01
 _decoder: msgspec.json.Decoder[messages.Event] = msgspec.json.Decoder(messages.Event)
 
@@ -167,6 +168,10 @@ class ForwarderProcess:
                 for event in _decoder.decode_lines(complete):
                     self._log.add(event)
             return self._log
+
+    def was_used_since(self, moment: float) -> bool:
+        """Return whether a client has sent anything to any address since that time. This waits for late events."""
+        return wait_until(lambda: self.log().sent_at > moment, REPORT_TIMEOUT_S)
 
     def gaps(self) -> PathGaps:
         """Return when the path has not worked so far. There are no gaps in a run without addresses."""

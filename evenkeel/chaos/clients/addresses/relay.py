@@ -74,7 +74,7 @@ class Relay:
         session.guard.check()
         with ExitStack() as removal:
             self._pods = removal.enter_context(closing(ProbePods(context, session, [], LIFETIME_S)))
-            removal.callback(forwarder.disconnect)
+            removal.callback(self._disconnect)
             pod = self._new_pod()
             if advice := startup.network_advice(context, pod.placement):
                 logger.warning("If this cluster enforces it, %s", advice)
@@ -97,6 +97,10 @@ class Relay:
         self._closed.set()
         with self._lock:
             self._removal.close()
+
+    def _disconnect(self) -> None:
+        self._pod = None
+        forwarder.disconnect()
 
     def _new_pod(self) -> Client:
         """Start a pod, if possible on another node than the last, and on one that faults have no reason to hit."""
@@ -122,10 +126,10 @@ class Relay:
         path = resource_path("pods", pod.placement.namespace, pod.pod, "exec")
         url = f"{api.url}{path}?{urlencode(query, doseq=True)}"
         forwarder.configure(exec_url=url, api=api)
+        self._pod = pod  # the forwarder keeps trying it after the timeout
         if not wait_until(lambda: forwarder.log().connected == Connected(url), TIMEOUT_S):
             error = forwarder.log().connected.error
             raise AddressError(f"the relay on {pod.node} can't be reached: {error}; check that `kubectl exec` works")
-        self._pod = pod
 
     def _delete_unused_pods(self) -> None:
         for pod in [pod for pod in self._pods.clients if pod is not self._pod]:

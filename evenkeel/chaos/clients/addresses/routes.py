@@ -38,6 +38,8 @@ def find(rest: Rest, reference: str) -> tuple[str, int]:
     if (service := services.get(name)) is None:
         others = join_truncated(sorted(services)) or "none"
         raise AddressError(f"there is no Service {namespace}/{name}; that namespace has {others}")
+    if service.spec.external_name:  # on kind, that may be a real database
+        raise AddressError(f"Service {namespace}/{name} is only an alias (ExternalName); name the Service behind it")
     if service.spec.cluster_ip not in ("", "None"):
         return service.spec.cluster_ip, select_port(service, wanted).port
     host = f"{name}.{namespace}.svc"

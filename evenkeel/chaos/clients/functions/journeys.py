@@ -27,8 +27,6 @@ from evenkeel.chaos.history.calls import CallHistory
 
 __all__ = ["Journey", "JourneyError", "Settlement", "require_address"]
 
-REPORT_TIMEOUT_S = 3.0  # for the forwarder to report a connection
-
 
 class JourneyError(ValueError):
     """A journey can't be loaded. The message says why and what to do, and holds no secret."""
@@ -73,7 +71,9 @@ class Journey:
 
         Checks that have held before are evaluated again, because a fault can lose what was already stored.
         """
-        return settling.settle(self.checks(since, until), self.schedule.timeout_s, patience_s)
+        with self._lock:
+            oldest = min((ended for ended, _ in self._checks if ended >= since), default=math.inf)
+        return settling.settle(self.checks(since, until), self.schedule.timeout_s, patience_s, oldest)
 
     def checks(self, since: float, until: float = math.inf) -> list[Check]:
         """Return the checks of the calls that ended in that period."""
@@ -133,7 +133,7 @@ def require_address(reference: str) -> None:
         wait_until(lambda: bool(journey.schedule.history(started).calls), 2 * journey.schedule.timeout_s)
     finally:
         journey.stop()
-    if not wait_until(lambda: forwarder.log().sent_at > started, REPORT_TIMEOUT_S):
+    if not forwarder.was_used_since(started):
         errors = "".join(f" ({call.error})" for call in journey.schedule.history(started).calls if call.error)
         advice = "read its URL from one of the environment variables under `addresses` in the policy"
         raise JourneyError(reference, f"it sent nothing to this cluster{errors}; {advice}")

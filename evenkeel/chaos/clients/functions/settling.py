@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import math
 import socket
 import time
 from collections.abc import Callable, Sequence
@@ -11,7 +12,8 @@ from typing import NamedTuple
 
 from evenkeel.base.timing.waiting import map_in_threads
 from evenkeel.chaos.clients.addresses.process import forwarder
-from evenkeel.chaos.clients.functions.caller import Caller, is_unfinished
+from evenkeel.chaos.clients.functions.caller import Attempt, Caller, is_unfinished
+from evenkeel.chaos.history.calls import Call
 
 Check = Callable[[], object]
 
@@ -30,8 +32,11 @@ class Settlement(NamedTuple):
     problem: str
 
 
-def settle(checks: Sequence[Check], timeout_s: float, patience_s: float) -> Settlement:
-    """Retry the checks until all have held, or until none has begun to hold for `patience_s` seconds."""
+def settle(checks: Sequence[Check], timeout_s: float, patience_s: float, since: float = math.inf) -> Settlement:
+    """Retry the checks until all have held, or until none has begun to hold for `patience_s` seconds.
+
+    They may have kept connections open `since` that time.
+    """
     progressed = time.monotonic()
     deadline = progressed + (MAX_PATIENCES * patience_s or timeout_s)
     pending = list(range(len(checks)))
@@ -40,16 +45,14 @@ def settle(checks: Sequence[Check], timeout_s: float, patience_s: float) -> Sett
     while True:
         # The last round begins after the patience has run out, so that no loss rests on an old answer.
         is_last = time.monotonic() - progressed >= patience_s
-        began = time.monotonic()
-        outcomes = map_in_threads(lambda index: _evaluate(checks[index], timeout_s, deadline), pending, THREADS)
-        if False in outcomes and _was_interrupted(began):
-            outcomes = [RELAY_FAILED if outcome is False else outcome for outcome in outcomes]
-            answers = {index: holds for index, holds in answers.items() if holds}  # the others may hold by now
+        outcomes = map_in_threads(lambda index: _evaluate(checks[index], timeout_s, deadline, since), pending, THREADS)
         for index, outcome in zip(pending, outcomes, strict=True):
             if isinstance(outcome, bool):
                 answers[index] = outcome
             else:
                 silence = outcome or silence
+            if outcome is RELAY_FAILED:
+                answers.pop(index, None)  # it may hold by now
         pending = [index for index in pending if not answers.get(index)]
         if True in outcomes:
             progressed, is_last = time.monotonic(), False
@@ -64,12 +67,7 @@ def settle(checks: Sequence[Check], timeout_s: float, patience_s: float) -> Sett
     return Settlement(len(checks), lost, problem)
 
 
-def _was_interrupted(since: float) -> bool:
-    """Return whether a check may have failed because the path to an address has cut its connection."""
-    return any(end >= since for _, end in forwarder.gaps().cuts)
-
-
-def _evaluate(check: Check, timeout_s: float, deadline: float) -> bool | str:
+def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> bool | str:
     """Return whether a check holds, or else why it gave no answer. That is empty if it was not called.
 
     The reason is saved in a history, so it omits an error's message, which may quote a response.
@@ -81,6 +79,18 @@ def _evaluate(check: Check, timeout_s: float, deadline: float) -> bool | str:
         attempt = caller.start(check)
         if not attempt.ends_by(min(now + timeout_s, deadline)):
             return "no response in time"
+    answer = _answer(check, attempt)
+    if answer is False:
+        gaps = forwarder.gaps()
+        may_lack_connection = attempt.error is not None and not isinstance(attempt.error, AssertionError)
+        if gaps.hides(Call("check", now, attempt.ended - now, "false")) or (
+            may_lack_connection and gaps.was_cut_since(since)
+        ):
+            return RELAY_FAILED
+    return answer
+
+
+def _answer(check: Check, attempt: Attempt) -> bool | str:
     if attempt.error is not None:
         return type(attempt.error).__name__ if _is_unreachable(attempt.error) else False
     if is_unfinished(attempt.value):  # it is true, although nothing was checked

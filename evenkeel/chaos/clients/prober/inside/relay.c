@@ -34,6 +34,7 @@ struct connection {
 	uint32_t id;
 	int fd; /* -1 once it is closed */
 	int64_t opened_ms;
+	struct addrinfo *addresses, *untried; /* a headless Service has several */
 	int connecting, client_ended, shut_down, server_ended;
 	int64_t credit; /* the bytes that the forwarder still takes */
 	size_t delivered; /* the bytes for which the forwarder has had no credit yet */
@@ -59,9 +60,16 @@ static void send_frame(enum kind kind, uint32_t id, size_t size, const char *pay
 		fwrite(payload, size, 1, stdout);
 }
 
+/* A connection resets unless both sides have ended it, so that no server takes a part of an upload for the whole. */
+static void set_reset_on_close(int fd, int enabled)
+{
+	setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = enabled}, sizeof(struct linger));
+}
+
 static void release(struct connection *connection)
 {
 	close(connection->fd);
+	freeaddrinfo(connection->addresses);
 	free(connection->queue);
 	all_queued -= connection->queued;
 	*connection = (struct connection){.fd = -1};
@@ -70,41 +78,38 @@ static void release(struct connection *connection)
 static void reset(struct connection *connection, enum kind reason)
 {
 	send_frame(reason, connection->id, 0, NULL);
-	setsockopt(connection->fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1}, sizeof(struct linger));
 	release(connection);
 }
 
-/* Returns a socket that is connecting, or -1 with the frame that says whose fault that is. */
-static int dial(const struct addrinfo *address, enum kind *failure)
+/* Begins to connect to the next address, or resets the connection with the frame that says whose fault that is. */
+static void dial(struct connection *connection)
 {
-	*failure = EXHAUSTED;
-	int fd = connection_count < MAX_CONNECTIONS ? socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK, 0) : -1;
-	if (fd < 0)
-		return -1;
-	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-	if (!connect(fd, address->ai_addr, address->ai_addrlen) || errno == EINPROGRESS)
-		return fd;
-	if (errno != EADDRNOTAVAIL && errno != EAGAIN && errno != ENOBUFS && errno != ENOMEM)
-		*failure = RESET;
-	close(fd);
-	return -1;
+	for (const struct addrinfo *address; (address = connection->untried);) {
+		connection->untried = address->ai_next;
+		close(connection->fd);
+		int fd = connection->fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK, 0);
+		set_reset_on_close(fd, 1);
+		setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+		if (!connect(fd, address->ai_addr, address->ai_addrlen) || errno == EINPROGRESS)
+			return;
+	}
+	int lacks_resources = errno == EADDRNOTAVAIL || errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM;
+	reset(connection, connection->fd < 0 || lacks_resources ? EXHAUSTED : RESET);
 }
 
 /* The payload is "HOST\0PORT\0". A slow DNS server holds up the pings too, so nothing is measured meanwhile. */
 static void open_connection(uint32_t id, const char *host)
 {
-	struct addrinfo *address;
-	enum kind failure = RESET;
-	int fd = -1;
-	if (!getaddrinfo(host, host + strlen(host) + 1, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &address)) {
-		fd = dial(address, &failure);
-		freeaddrinfo(address);
+	struct addrinfo *addresses, tcp = {.ai_socktype = SOCK_STREAM};
+	if (connection_count == MAX_CONNECTIONS)
+		send_frame(EXHAUSTED, id, 0, NULL);
+	else if (getaddrinfo(host, host + strlen(host) + 1, &tcp, &addresses))
+		send_frame(RESET, id, 0, NULL);
+	else {
+		connections[connection_count] = (struct connection){.id = id, .fd = -1, .opened_ms = now_ms(),
+		    .addresses = addresses, .untried = addresses, .connecting = 1, .credit = WINDOW};
+		dial(&connections[connection_count++]);
 	}
-	if (fd < 0)
-		send_frame(failure, id, 0, NULL);
-	else
-		connections[connection_count++] =
-		    (struct connection){.id = id, .fd = fd, .opened_ms = now_ms(), .connecting = 1, .credit = WINDOW};
 }
 
 static void enqueue(struct connection *connection, const char *payload, size_t size)
@@ -210,6 +215,10 @@ static short awaited_events(const struct connection *connection)
 
 static void serve(struct connection *connection, short events)
 {
+	if (connection->connecting && events & POLLERR && connection->untried) {
+		dial(connection);
+		return;
+	}
 	connection->connecting = 0;
 	int failed = events & POLLERR || (connection->queued && !pass_request(connection));
 	if (!failed && events & POLLIN) {
@@ -228,8 +237,10 @@ static void serve(struct connection *connection, short events)
 		shutdown(connection->fd, SHUT_WR);
 		connection->shut_down = 1;
 	}
-	if (connection->shut_down && connection->server_ended)
+	if (connection->shut_down && connection->server_ended) {
+		set_reset_on_close(connection->fd, 0);
 		release(connection);
+	}
 }
 
 int relay(void)
