@@ -49,7 +49,7 @@ from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
 from evenkeel.cli.report_paths import run_directory
 from evenkeel.kube.clusters.cluster import ClusterError
-from evenkeel.kube.clusters.kind import kind
+from evenkeel.kube.clusters.kind import autoscalers, kind
 from evenkeel.kube.clusters.kind.size import Size
 from evenkeel.kube.clusters.kind.startup import Obstacle
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
@@ -218,8 +218,11 @@ class _EnvironmentRun:
         if values["app"] == options.REFERENCE_APP:
             values["app"] = running[0]
         if not self.request.only_suites:
-            self._drive_autoscalers(values)  # first, because the requests of the faults may scale a service up
-            self._prove(settings, scope)
+            self._drive_autoscalers(values)
+            with autoscalers.paused(Rest.for_cluster(settings.open_cluster())) as paused:
+                if paused:
+                    self._note(f"These autoscalers are paused during the faults: {join_truncated(paused)}.")
+                self._prove(settings, scope)
         if self.request.custom_suites:
             progress.report("running your tests")
             self._run_suites("your tests", values, (), self.request.custom_suites)

@@ -17,7 +17,7 @@ from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 # Of this machine's CPUs. Beside a local cluster, Locust's timers were late from about 10 % on.
 GENERATOR_CPU_SHARE = 0.06
 USUAL_REQUESTS_PER_CORE = 400.0  # a second, each on a new connection, as measured beside the lab
-MAX_UNMEASURED_S = 3  # one short interruption of the relay
+MAX_UNMEASURED_FRACTION = 0.03  # of the seconds
 MAX_UNSENT_S = 1.0
 """The seconds of peak load that may be missing, because a second counts in full for users that started within it."""
 
@@ -62,7 +62,7 @@ def bottleneck(seconds: Sequence[TrafficStats]) -> str:
             f"(up to {usage.cpu:.2f} cores, "
             f"timers up to {usage.lag_s:.2f} s late): lower the request rate, or run it on a dedicated machine"
         )
-    if (unmeasured_s := sum(second.unmeasured > 0 for second in seconds)) > MAX_UNMEASURED_S:
+    if (unmeasured_s := sum(second.unmeasured > 0 for second in seconds)) > MAX_UNMEASURED_FRACTION * usage.seconds:
         return f"the relay to the Service was slow or interrupted for {unmeasured_s} s: run the test again"
     intended = sum(s.planned_requests for s in seconds[1:])
     sent = sum(s.requests + s.unmeasured for s in seconds)

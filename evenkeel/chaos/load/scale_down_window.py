@@ -1,7 +1,7 @@
 """Shortens an autoscaler's scale-down stabilization window on kind, for as long as a load test waits for it.
 
 A flag of the controller manager would not reach an autoscaler with its own `behavior`. It would also stay in effect,
-and remove pods during the faults that follow, when a real cluster keeps them.
+and remove pods during the tests that follow, when a real cluster keeps them.
 """
 
 from __future__ import annotations

@@ -34,6 +34,7 @@ from evenkeel.model.simulation.builders.scaling import cpu_targets
 TOLERATED_USAGE = 1.1  # up to which an autoscaler does nothing
 CLEAR_USAGE = 1.25  # from which it must act
 WANTED_USAGE = 1.5
+REMAINING_USAGE = 0.2  # after the peak; without requests, a pod that stops could cut none
 
 MIN_GROWTH = 1.1
 MAX_GROWTH = 10.0
@@ -75,12 +76,12 @@ class Surge:
         locust, peak_start = self._reach_target()
         progress.report(f"watching {self._subject} scale up")
         context.values["hold_s"] = self._hold(locust, peak_start) - peak_start
-        locust.set_users(1)
+        locust.set_users(self._remaining_users(locust))
         progress.report(f"watching {self._subject} scale down")
         context.values[scale_down_window.SKIPPED] = self._wait_for_minimum()
         if self._has_scaled() and (self._usage() or 0.0) * self._latest().ready > self._minimum:
             raise LoadTestError(
-                f"one user alone keeps {self._subject} above its minimum; "
+                f"{self._subject} stays above its minimum with only {locust.level}; "
                 "choose a cheaper request, give the user a wait_time, or raise the CPU requests"
             )
         return peak_start
@@ -156,6 +157,10 @@ class Surge:
         wanted_cores = WANTED_USAGE * self._minimum * min(self._targets.values()) / 1000
         rate = wanted_cores / (_recent(locust).quantile(0.5) or math.inf)
         return max(2, min(round(rate), MAX_LOCUST_USERS // 4))
+
+    def _remaining_users(self, locust: RunningTraffic) -> int:
+        usage_at_minimum = (self._usage() or 0.0) * self._latest().ready / self._minimum
+        return max(1, math.floor(locust.users * REMAINING_USAGE / max(usage_at_minimum, WANTED_USAGE)))
 
     def _wait_for_decision(self) -> None:
         """Wait until the autoscaler acts, or until metrics of the new load show that it won't."""

@@ -109,7 +109,7 @@ class RunningTraffic:
         self.traffic = traffic
         self.failure = ""  # how Locust had failed when it was stopped
         self._stopped_at = math.inf  # if that was before Locust ended
-        self._users = 1
+        self.users = 1
         if traffic.locustfile is None:
             file = f"{LOADTESTS_DIRECTORY}/users/{traffic.user}.py"
             users = fields.Traffic(locustfile=file, host=traffic.host, users=1, spawn_rate=100)
@@ -124,15 +124,15 @@ class RunningTraffic:
         """Change the number of users of `STEERED` traffic. Raises `TrafficError` if Locust has ended."""
         if reason := self._locust.exit_reason:
             raise TrafficError(reason)
-        self._users = min(users, fields.MAX_LOCUST_USERS)
-        self.traffic = replace(self.traffic, peak=max(self.traffic.peak, self._users * self.traffic.per_user))
-        self._locust.set_users(self._users)
+        self.users = min(users, fields.MAX_LOCUST_USERS)
+        self.traffic = replace(self.traffic, peak=max(self.traffic.peak, self.users * self.traffic.per_user))
+        self._locust.set_users(self.users)
 
     @property
     def level(self) -> str:
         """The current load of `STEERED` traffic, in words."""
-        rate = self._users * self.traffic.per_user
-        return f"{rate:g} requests a second" if rate else f"{self._users} users of the locustfile"
+        rate = self.users * self.traffic.per_user
+        return f"{rate:g} requests a second" if rate else f"{self.users} users of the locustfile"
 
     def wait_started(self) -> None:
         """Wait until Locust has recorded its first second.

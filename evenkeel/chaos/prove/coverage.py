@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
 from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.prove import causes, control_group, durations
 from evenkeel.chaos.prove.experiments import possible_aliases
@@ -62,6 +63,7 @@ def omission(
     reasons += [
         f"{each.name} was not measured throughout the fault" for each in gaps if each.is_users or not cuts_power
     ]
+    reasons += _ended_by_rollback(trial) if trial.fault.hits_nodes else ()
     reasons += _relay_gaps(trial, relevant)
     reasons += [
         f"the work of {name} can't be judged: {each.problem}" for name, each in trial.work.items() if each.problem
@@ -84,6 +86,14 @@ def omission(
     is_seen = any(each.is_real for each in relevant) or (subject.scenario is not None and bool(relevant))
     has_own_probes = any(target.kind == "app" for target in result.targets) and trial.fault.hits_nodes
     return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)
+
+
+def _ended_by_rollback(trial: Trial) -> list[str]:
+    """Describe the journeys whose outage lasted as long as the fault, unless a probe shows that outage too."""
+    failing = [requests for requests in trial.requests if outages.is_failing(trial.calls(requests), trial.lifted, 0)]
+    if any(requests.service for requests in failing):
+        return []
+    return [f"{requests.name} still failed at the rollback" for requests in failing if requests.journey]
 
 
 def _relay_gaps(trial: Trial, relevant: Sequence[Requests]) -> Iterator[str]:

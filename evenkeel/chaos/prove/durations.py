@@ -71,6 +71,11 @@ def start_timeout_s(service: Service) -> float:
     return max(MIN_START_TIMEOUT_S, 3 * service.start_s + service.stop_s)
 
 
+def slowest_start_s(application: Application, names: Collection[str]) -> float:
+    """Return how long a new pod of the slowest of these services usually takes to become Ready."""
+    return max((service.start_s for name, service in application.services.items() if name in names), default=0.0)
+
+
 def withdrawal_s(application: Application, services: Collection[str]) -> float:
     """Return the time from removing the endpoints of these Services (NAMESPACE/NAME) until calls steadily fail."""
     is_headless = any(not each.headless.isdisjoint(services) for each in application.services.values())

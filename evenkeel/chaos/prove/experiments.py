@@ -66,7 +66,7 @@ def needs_own_probes(planned: PlannedFault, settings: Settings) -> bool:
     if planned.scenario is None:
         return False
     profile = settings.load_profile()
-    extras = (settings.app_url, settings.app_expect, settings.data_url, profile.objectives)
+    extras = (settings.app_url, settings.app_expect, settings.data_url)
     return planned.cuts_power or any(extras) or locustfile.configured(settings, profile) is not None
 
 
@@ -75,6 +75,9 @@ def prepare(
 ) -> list[Prepared]:
     """Return the blocks for `planned`, the outermost first. They are rolled back in time to end in `remaining_s`."""
     experiment, fault = runner.find_experiment(*FAULTS[planned.kind])
+    # An autoscaler may just have added a pod.
+    start_s = durations.slowest_start_s(application, application.affected(planned))
+    experiment = replace(experiment, preflight_timeout_s=experiment.preflight_timeout_s + start_s)
     apps = {name: service.app for name, service in application.services.items() if not service.unsupported_reason}
     if planned.kind in (Stage.SILENT, Stage.SLOW):
         edges = [_edge(application, subject) for subject in planned.subjects]
@@ -114,6 +117,8 @@ def prepare(
         settings = replace(settings, on=NamedZone(planned.targets[0]))
     elif planned.targets[0]:  # without a name, it is the node of etcd's leader
         settings = replace(settings, on=NamedNode(planned.targets[0]))
+    if planned.cuts_power:
+        experiment = replace(experiment, observe_s=(experiment.observe_s[0], experiment.observe_s[1] + start_s))
     return [Prepared(_timed(experiment, planned, settings, remaining_s), settings, fault)]
 
 

@@ -9,7 +9,8 @@ from math import inf
 
 from msgspec import Struct, structs
 
-from evenkeel.base.profile import Profile
+from evenkeel.base import profile as profiles
+from evenkeel.base.profile import Profile, on_kind
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.model import RECOVERY_CHECK
 from evenkeel.base.result.plan import Stage
@@ -19,8 +20,10 @@ from evenkeel.chaos.checks.outage_limit import with_new_limits
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.probes.service_requests import until_timeout
 from evenkeel.chaos.clients.traffic import objectives, outages
+from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
 from evenkeel.chaos.history.calls import CallHistory
 from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.prove import durations
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.trial import STEADY_S, Sighting, Trial
 from evenkeel.chaos.result import Check, Result, Target
@@ -91,7 +94,7 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
         shown = [] if trial is None else targets(self.application, trial, outermost.clock)
         if has_own_requests:  # they take the place of the plan's probes, but not of its journeys
             shown = [target for target in shown if target.kind == outages.KIND]
-        conclusion = judge(outermost, policy, shown)
+        conclusion = judge(outermost, self._with_time_to_start(policy), shown)
         only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
         if any(subject.dependency and not self.application.call(subject).soft for subject in self.fault.subjects):
             only_shown.add(objectives.CHECK_NAME)  # no service can meet them without a dependency that it needs
@@ -107,6 +110,16 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
         )
         record = structs.replace(conclusion.record, checks=checks, inner=tuple(block.record for block in inner))
         return Conclusion(measured, record, tuple(self.notes)), trial
+
+    def _with_time_to_start(self, policy: Profile) -> Profile:
+        """kind's limit for a replacement is the time that Kubernetes needs. The user's own limit stays as it is."""
+        fault, step = self.experiment.fault, REPLICAS_RESTORED_EVENT
+        limit_s = policy.budget(fault, step)
+        if not self.application.owns_cluster or limit_s != profiles.load(on_kind.KIND).budget(fault, step):
+            return policy
+        limit_s += durations.slowest_start_s(self.application, self.application.affected(self.fault))
+        of_fault = {**policy.budgets.get(fault, {}), step: limit_s}
+        return structs.replace(policy, budgets={**policy.budgets, fault: of_fault})
 
 
 def has_lasting_damage(application: Application, trial: Trial) -> bool:

@@ -23,7 +23,7 @@ def exceeded(
     over = {each.subject.service: each for each in outcomes if each.measurement and each.measurement.over_limit}
     explained = {*over, *(each.weakness.service for each in sightings)}
     fault = trial.fault
-    if fault.scenario is not None and not fault.hits_nodes:
+    if fault.scenario is not None:
         yield from _of_journeys(application, trial, fault.scenario, explained)
     for name, outcome in over.items():
         if not application.is_root(name, explained) or any(each.weakness.service == name for each in sightings):
@@ -61,8 +61,10 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
         outage = compute_outage(trial.calls(requests))
         outage_s = outage.proven_s
         for target in fault.targets:
-            if not explained.isdisjoint(affected := application.affected(fault, target)):
+            tested = [subject.service for subject in fault.subjects] if fault.hits_nodes else [target]
+            if not explained.isdisjoint(affected := application.affected(fault, target).union(tested)):
                 continue
+            blamed, *_ = application.origins(fault, target) or tested
             cells = [application.cell(Subject(name, scenario)) for name in affected]
             limits = [inf if cell.allowed_s is None else cell.allowed_s for cell in cells if cell]
             limit_s = max(limits, default=inf)
@@ -70,9 +72,9 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                 evidence = f"{requests.name} fails for {outage_s:.1f} s if {scenario.traits.condition}"
                 yield Sighting(
                     weakness=_weakness(
-                        application, target, f"{evidence}; the limit is {limit_s:g} s", {scenario.label: outage_s}
+                        application, blamed, f"{evidence}; the limit is {limit_s:g} s", {scenario.label: outage_s}
                     ),
-                    subject=fault.subject_for(target, target),
+                    subject=fault.subject_for(target, blamed),
                     requests=requests,
                     rivals=application.suspects(fault, "") - {target},
                     limit_s=limit_s,

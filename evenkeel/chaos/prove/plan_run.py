@@ -32,7 +32,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.conclusion import grafana, history_file
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import preparation
-from evenkeel.chaos.prove import estimation, health, peak_load, recording, reproducers
+from evenkeel.chaos.prove import durations, estimation, health, peak_load, recording, reproducers
 from evenkeel.chaos.prove.dependency_observation import observe_cluster, unknown_calls
 from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
 from evenkeel.chaos.prove.fault_history import CALLER_KIND, FaultHistory, SavedTrial
@@ -263,7 +263,8 @@ class PlanRun:
     def _health_problems(self, fault: PlannedFault) -> list[str]:
         """Wait for the blast radius of a fault to be healthy, and return what is not."""
         apps = self._apps(self._blast_radius(fault) - self._repairer.broken)
-        return health.problems(self.settings, list(apps.values()), HEALTH_TIMEOUT_S, only_pods=not fault.hits_nodes)
+        timeout_s = HEALTH_TIMEOUT_S + durations.slowest_start_s(self.application, apps)
+        return health.problems(self.settings, list(apps.values()), timeout_s, only_pods=not fault.hits_nodes)
 
     def _blast_radius(self, fault: PlannedFault) -> set[str]:
         application = self.application
