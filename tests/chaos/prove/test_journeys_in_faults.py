@@ -1,0 +1,54 @@
+"""A journey is judged in every kind of fault, also when all probes succeed."""
+
+from __future__ import annotations
+
+import dataclasses
+
+import pytest
+from msgspec.structs import replace
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.chaos.history.path_gaps import PathGaps
+from evenkeel.chaos.prove.trial import Requests
+from tests.chaos.prove.applications import application, cell, service
+from tests.chaos.prove.trials import Failing, Rehearsal, health_checks, journey, requests, trial
+
+WEB = "shop/web"
+
+
+def exit_code(scenario: Scenario, *sent: Requests) -> int:
+    shop = application(service(WEB, cell(scenario, allowed_s=8)))
+    return Rehearsal(shop, scenario).run(lambda fault: trial(fault, *sent)).exit_code
+
+
+def interrupted(start: float, end: float) -> Requests:
+    """Return a journey that failed while its relay was away."""
+    failed = journey(Failing(start, end))
+    calls, unmeasured = PathGaps(delays=[(start, end)]).split(failed.history.calls)
+    return dataclasses.replace(failed, history=replace(failed.history, calls=calls, unmeasured=unmeasured))
+
+
+@pytest.mark.parametrize("scenario", [Scenario.NODE, Scenario.CONTROL_PLANE])
+@pytest.mark.parametrize(
+    ("outage", "code"),
+    [(Failing(1, 5), 0), (Failing(1, 15), 1), (Failing(17, 21), 5)],
+    ids=["within the limit", "over it", "ended by the rollback"],
+)
+def test_a_journey_has_the_limit_of_the_cell(scenario: Scenario, outage: Failing, code: int) -> None:
+    assert exit_code(scenario, requests(WEB), journey(outage)) == code
+
+
+@pytest.mark.parametrize(
+    ("scenario", "probes", "gap", "code"),
+    [
+        (Scenario.CONTROL_PLANE, requests(WEB), (1, 12), 0),
+        (Scenario.CONTROL_PLANE, requests(WEB), (1, 19), 5),
+        (Scenario.CONTROL_PLANE, requests(WEB), (35, 41), 5),
+        (Scenario.CONTROL_PLANE, health_checks(WEB), (1, 3), 5),
+        (Scenario.POD, requests(WEB), (1, 12), 5),
+    ],
+)
+def test_a_gap_of_the_relay_blames_nobody_and_only_real_requests_bridge_a_short_one(
+    scenario: Scenario, probes: Requests, gap: tuple[float, float], code: int
+) -> None:
+    assert exit_code(scenario, probes, interrupted(*gap)) == code
