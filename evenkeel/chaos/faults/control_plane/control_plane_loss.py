@@ -6,9 +6,11 @@ The rollback joins a new machine in its place, with a new etcd member.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 
 import msgspec
 
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, node_failures
 from evenkeel.chaos.faults.disruption import Disruption
@@ -20,10 +22,18 @@ from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.safety.preflight import Permission, Refusal, require_surviving_nodes
-from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
+from evenkeel.chaos.safety.preflight import (
+    CONTROL_PLANE_COMPONENTS,
+    ClusterState,
+    Permission,
+    Refusal,
+    require_surviving_nodes,
+)
+from evenkeel.chaos.safety.rollback import Rollback, RollbackError, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Capability, Cluster
-from evenkeel.kube.rest import quote_name
+from evenkeel.kube.rest import Rest, RestError, quote_name
+
+MIRROR_PODS_TIMEOUT_S = 120.0  # a kubelet tries again at its next sync, after about a minute
 
 
 def require_two_remaining_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
@@ -91,7 +101,7 @@ def replace_control_plane(cluster: Cluster, node: str, lost: str, peers: Sequenc
 
     Raises:
         ClusterError: The machine or etcd could not be reached.
-        RollbackError: The new member did not become a voting member in time.
+        RollbackError: The new member did not become a voting member in time, or the node did not report its pods.
     """
     member = next((m for m in member_replacement.list_members(cluster, node) if set(m.peers) & set(peers)), None)
     if member is None or cluster.is_off(node) or not member_replacement.is_running(cluster, node, member):
@@ -103,3 +113,18 @@ def replace_control_plane(cluster: Cluster, node: str, lost: str, peers: Sequenc
     member_replacement.promote(cluster, node, member)
     member_replacement.wait_until_voting(cluster, node)
     cluster.assign_role(node)
+    rest = Rest.for_cluster(cluster)
+    if not wait_until(lambda: _reports_its_pods(rest, node), MIRROR_PODS_TIMEOUT_S):
+        raise RollbackError(f"the new node {node} has not reported its control-plane pods; see its kubelet's log")
+
+
+def _reports_its_pods(rest: Rest, name: str) -> bool:
+    """Until the new Node has its mirror pods, none of them is unready, and so the cluster would look healthy."""
+    with suppress(RestError):
+        state = ClusterState.read(rest)
+        for node in (node for node in state.nodes if node.name == name):
+            created = (pod.metadata.creation_timestamp for pod in state.control_plane if pod.spec.node_name == name)
+            # Older ones are those of the lost machine, which the garbage collector has yet to delete.
+            new = [at for at in created if at and at >= (node.metadata.creation_timestamp or "")]
+            return len(new) >= len(CONTROL_PLANE_COMPONENTS)
+    return False
