@@ -71,7 +71,9 @@ class Rest:
         content_type: str = "application/json",
         timeout_s: float = TIMEOUT_S,
     ) -> bytes:
-        """Send a request and return the response body. A GET whose connection closes is retried for `timeout_s`.
+        """Send a request and return the response body.
+
+        A GET is retried for `timeout_s` while its connection closes, or while the server is too busy.
 
         Raises:
             RestError: The status is not 2xx, or no response arrived within `timeout_s` seconds.
@@ -84,7 +86,11 @@ class Rest:
         while True:
             try:
                 response = self.client.request(method, url, headers, (timeout_s, timeout_s), data)
-                break
+                # An API server responds so while it fills the cache of a resource, as at the first use of a new CRD.
+                is_busy = method == "GET" and response.status == HTTPStatus.TOO_MANY_REQUESTS
+                if not is_busy or time.monotonic() + FAILOVER_DELAY_S > deadline:
+                    break
+                time.sleep(FAILOVER_DELAY_S)
             except (ProtocolError, SSLError) as error:
                 # Until it has a healthy API server again, a load balancer closes established and new connections.
                 if method != "GET" or time.monotonic() + FAILOVER_DELAY_S > deadline:

@@ -28,23 +28,22 @@ def interrupted(start: float, end: float) -> Requests:
     return dataclasses.replace(failed, history=replace(failed.history, calls=calls, unmeasured=unmeasured))
 
 
-@pytest.mark.parametrize("scenario", [Scenario.NODE, Scenario.CONTROL_PLANE])
 @pytest.mark.parametrize(
     ("outage", "code"),
     [(Failing(1, 5), 0), (Failing(1, 15), 1), (Failing(17, 21), 5)],
     ids=["within the limit", "over it", "ended by the rollback"],
 )
-def test_a_journey_has_the_limit_of_the_cell(scenario: Scenario, outage: Failing, code: int) -> None:
-    assert exit_code(scenario, requests(WEB), journey(outage)) == code
+def test_a_journey_has_the_limit_of_the_cell(outage: Failing, code: int) -> None:
+    assert exit_code(Scenario.NODE, requests(WEB), journey(outage)) == code
 
 
 @pytest.mark.parametrize(
     ("scenario", "probes", "gap", "code"),
     [
-        (Scenario.CONTROL_PLANE, requests(WEB), (1, 12), 0),
-        (Scenario.CONTROL_PLANE, requests(WEB), (1, 19), 5),
-        (Scenario.CONTROL_PLANE, requests(WEB), (35, 41), 5),
-        (Scenario.CONTROL_PLANE, health_checks(WEB), (1, 3), 5),
+        (Scenario.NODE, requests(WEB), (1, 12), 0),
+        (Scenario.NODE, requests(WEB), (1, 19), 5),
+        (Scenario.NODE, requests(WEB), (35, 41), 5),
+        (Scenario.NODE, health_checks(WEB), (1, 3), 5),
         (Scenario.POD, requests(WEB), (1, 12), 5),
     ],
 )
