@@ -18,6 +18,7 @@ from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, CpuUsage
 
 SHARED_MACHINE_CHECK = "shared-machine"
 MIN_OTHER_CPU_FRACTION = 0.05  # above the overhead. Beside a busy lab, two busy processes get as little as 12 % in all
+MAX_CPU_WAIT = 0.9  # three rollouts at once on two cores reach 0.8
 MIN_CPU_WAIT_FRACTION = 0.3
 MIN_CPU_READING_INTERVAL_S = 2.0  # the kernel's counters are too coarse for less
 SPORADIC_TIMEOUT_FRACTION = 0.25  # of the requests, which can time out for as long as the machine is starved

@@ -17,7 +17,7 @@ from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.evaluation import Evaluation, explain
-from evenkeel.chaos.load.recording import LoadHistory
+from evenkeel.chaos.load.recording import CPU_WAIT, LoadHistory, Recording
 from evenkeel.chaos.load.series import to_series
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target, Verdict, outage_text
 from evenkeel.model.impact.outage_limit import OutageLimit, ServiceClass, allowed_outage
@@ -37,7 +37,7 @@ def judge(history: LoadHistory, policy: Profile) -> Load:
         figures = [*evaluation.figures, *_user_figures(history, policy, control)]
         if contention := starvation.contention(history.cpu_usage):
             figures = [_unless_starved(figure, contention) for figure in figures]
-        record = record_of(figures, recording.inconclusive_reason)
+        record = record_of(figures, recording.inconclusive_reason or _overload(recording, figures))
     if policy is not history.policy and any(figure.verdict is Verdict.WAIVED for figure in figures):
         waived = "the run's own policy accepted failed requests; run the load test again with this one"
         record = replace(record, problems=(*record.problems, waived))
@@ -51,6 +51,17 @@ def judge(history: LoadHistory, policy: Profile) -> Load:
         series=series,
         time_origin=history.clock.format_timestamp(origin) if series else None,
         events=[LoadEvent(t_s=round(mark.at - origin, 2), kind=mark.kind, what=mark.what) for mark in marks],
+    )
+
+
+def _overload(recording: Recording, figures: Sequence[LoadMetric]) -> str:
+    """Say why failures show nothing, if the nodes' machine had no CPU left that further pods could have used."""
+    wait = recording.values.get(CPU_WAIT, 0.0)
+    if wait <= starvation.MAX_CPU_WAIT or not any(figure.verdict == FAIL for figure in figures):
+        return ""
+    return (
+        f"the load was too much for this machine: processes waited for a CPU {wait:.0%} of the time; "
+        "use more cores, or lower the pods' CPU requests for this test"
     )
 
 

@@ -26,6 +26,7 @@ from evenkeel.kube.prometheus.series import Series
 MAX_UNRECORDED_TRAFFIC_S = 2  # seconds that may be missing, because the first and the last are incomplete
 MAX_SAMPLING_GAP_S = 5.0  # between two samples; on a lab that was not overloaded they were at most 1.4 s apart
 MIN_RECOVERED_S = 10  # a saturated service has a few good seconds in a row by chance
+CPU_WAIT = "cpu-wait"  # among the values: the share of the time in which a process had no CPU, at the peak
 END_OF_TIME = float("inf")
 
 

@@ -11,14 +11,16 @@ from statistics import fmean
 from evenkeel.base import progress
 from evenkeel.base.profile.fields import MAX_LOCUST_USERS
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.checks import starvation
 from evenkeel.chaos.load import own_service, scale_down_window, scaling_confirmation
 from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.recording import ServiceRecording
+from evenkeel.chaos.load.recording import CPU_WAIT, ServiceRecording
 from evenkeel.chaos.load.sampler import Workload, WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import total_s
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 from evenkeel.chaos.load.traffic import MAX_DURATION_S, RunningTraffic, Traffic
+from evenkeel.kube.clusters.pressure import CpuUsage
 from evenkeel.kube.objects.metrics import PodMetrics
 from evenkeel.kube.objects.pod import PodSpec
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
@@ -41,6 +43,7 @@ MAX_GROWTH = 10.0
 MAX_GENERATOR_CORES = 0.7  # Locust is one process, and shares its machine with the nodes
 STEPS = 3  # the changes of the replicas that the traffic leaves time for, in each direction
 POLL_S = 2.0
+CPU_WINDOW_S = 20.0
 WARMUP_S = 6
 START_TIMEOUT_S = 60.0
 SERVING_S = 15.0  # for which all pods must have been Ready at the peak
@@ -174,7 +177,10 @@ class Surge:
     def _hold(self, locust: RunningTraffic, peak_start: float) -> float:
         """Wait until the new pods serve with a normal latency, or should have. Return when the peak ends."""
         deadline = peak_start + total_s(self._context.scaling.until_ready(STEPS)) + SERVING_S
+        reading = self._context.cluster.cpu_usage()
         for _ in attempts(deadline - time.monotonic(), POLL_S):
+            if reading is not None and time.monotonic() > reading.sampled_at + CPU_WINDOW_S:
+                reading = self._record_cpu_wait(reading)
             end = time.monotonic() - 1  # Locust has not yet reported the last second
             recent = [sample for sample in self._samples if sample.at >= end - SERVING_S and not sample.read_error]
             if recent and all(sample.ready == sample.desired_replicas != self._minimum for sample in recent):
@@ -182,6 +188,13 @@ class Surge:
                 if track.latency_recovery_time(peak_start, end, self._latency_target_s) is not None:
                     return end
         return time.monotonic()
+
+    def _record_cpu_wait(self, earlier: CpuUsage) -> CpuUsage | None:
+        """Keep the longest wait for the CPUs that the nodes share, and return the new reading."""
+        values, reading = self._context.values, self._context.cluster.cpu_usage()
+        wait = starvation.cpu_wait_since([earlier, reading], earlier.sampled_at)
+        values[CPU_WAIT] = max(wait, values.get(CPU_WAIT, 0.0))
+        return reading
 
     def _wait_for_minimum(self) -> float:
         """Wait until the service has scaled down, or should have. Return the seconds that a shorter window saved."""

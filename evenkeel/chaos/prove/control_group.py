@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 from evenkeel.base.result.plan import Weakness, WeaknessKind
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.checks.starvation import MAX_CPU_WAIT
 from evenkeel.chaos.clients.prober.sample import Outcome
 from evenkeel.chaos.prove import causes
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.trial import Requests, Sighting, Trial, outcome
 
-MAX_CPU_WAIT = 0.9  # three rollouts at once on two cores reach 0.8
 MAX_GAP_S = 1.0  # in which a prober sent nothing
 SLOW_S = 1.0
 SLOWDOWN = 3  # compared with the slowest response before the fault

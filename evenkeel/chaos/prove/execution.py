@@ -229,6 +229,8 @@ class Executor:
     def pause_before_rollback(self, block: Block, application: Application, fault: PlannedFault) -> None:
         """Wait for the end of an outage, which the rollback could otherwise end, or prolong with one of its own."""
         services = self._expected_to_recover(application, fault)
+        if fault.hits_nodes:  # a replacement has just become Ready, and its first responses may be late
+            _hold(block, time.monotonic() + 2 * STEADY_S)
         for _ in attempts(RESPOND_WITHIN_S + EPISODE_GAP_S, PAUSE_POLL_S):
             block.run.monitor.check()
             awaited = (each for each in self.traffic.requests() if each.service in services)

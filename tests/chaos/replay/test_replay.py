@@ -16,6 +16,8 @@ from evenkeel.base.result.plan import PlanResult, WeaknessKind
 from evenkeel.base.result.verdict import decide
 from evenkeel.chaos.clients.outages import Outage
 from evenkeel.chaos.experiment.conclusion import history_file
+from evenkeel.chaos.load import judge as load_judge
+from evenkeel.chaos.load.recording import CPU_WAIT
 from evenkeel.chaos.prove import causes, control_group
 from evenkeel.chaos.replay import replay
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Verdict
@@ -216,3 +218,16 @@ def test_a_load_test_without_a_verdict_has_the_same_exit_code_live_and_replayed(
     assert judge(tmp_path / "run", "objectives: [{name: new, query: up, min: 1}]") == (5, [UNKNOWN])
     live.loads[0].verdict = UNKNOWN
     assert decide(live, 0).exit_code == 5
+
+
+@pytest.mark.parametrize(("cpu_wait", "verdict"), [(0.5, "fail"), (0.95, "unknown")])
+def test_a_load_that_saturates_the_nodes_machine_blames_no_service(
+    tmp_path: Path, cpu_wait: float, verdict: str
+) -> None:
+    [load] = unpack("autoscaling", tmp_path).loads
+    history = history_file.load(tmp_path / str(load.history), load_judge.LoadHistory)
+    history.recording.values[CPU_WAIT] = cpu_wait
+    assert load_judge.judge(history, history.policy).verdict == "pass"
+    for second in history.recording.tracks[0].seconds:
+        second.failed += 1
+    assert load_judge.judge(history, history.policy).verdict == verdict
