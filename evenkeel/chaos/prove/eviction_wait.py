@@ -13,8 +13,9 @@ from math import inf
 from evenkeel.base import progress
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.prove.durations import STEADY_BEFORE_EVICTION_S
+from evenkeel.chaos.safety import overlap
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.rest import RestError, resource_path
+from evenkeel.kube.rest import RestError
 from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S, NODE_FAILURE_TAINTS, eviction_delay_s
 
 POLL_S = 2.0
@@ -63,7 +64,7 @@ class EvictionWait:
             times.evicted_early, times.skipped_s = now, remaining_s
             progress.report(f"all requests succeed, so the pods are evicted {remaining_s:.0f} s early")
         for pod in pods:
-            rest.delete_by_uid(resource_path("pods", pod.namespace, pod.name), pod.metadata.uid)
+            overlap.delete_pod(rest, pod)
         self._is_over = True
 
 

@@ -14,6 +14,7 @@ from evenkeel.base import profile as profiles
 from evenkeel.base.result.model import RECOVERY_CHECK
 from evenkeel.chaos.checks.corroboration import corroborate
 from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Check, Corroboration
@@ -100,7 +101,7 @@ class PrometheusHarness:
         """Return the corroboration and the check derived from it."""
         node = msgspec.convert({"metadata": {"name": "worker-1"}, "status": {"addresses": []}}, Node)
         run: Any = SimpleNamespace(
-            settings=SimpleNamespace(prometheus_url=self.prometheus.address),
+            settings=Settings(prometheus_url=self.prometheus.address),
             context=SimpleNamespace(
                 cluster=SimpleNamespace(confined_to=""),
                 nodes=lambda: [node],
