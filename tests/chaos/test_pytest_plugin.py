@@ -293,6 +293,7 @@ def test_a_kind_cluster_is_created_and_deleted_only_for_tests_that_need_it(
         commands.append("create")
         Path("kubeconfig").write_text(json.dumps(kubeconfig.document("kind-evenkeel", {"server": api.url}, {})))
 
+    monkeypatch.setattr(kind, "require_creatable", lambda: None)
     monkeypatch.setattr(kind, "_create_cluster", create)
     monkeypatch.setattr(kind, "_kind", lambda command, *_: commands.append(command))
     monkeypatch.setattr(kind.engine, "installed", list)
