@@ -35,7 +35,7 @@ from evenkeel.model.simulation.builders.scaling import cpu_targets
 # As multiples of the autoscaler's CPU target.
 TOLERATED_USAGE = 1.1  # up to which an autoscaler does nothing
 CLEAR_USAGE = 1.25  # from which it must act
-WANTED_USAGE = 1.5
+WANTED_USAGE = 1.4
 REMAINING_USAGE = 0.2  # after the peak; without requests, a pod that stops could cut none
 
 MIN_GROWTH = 1.1
@@ -146,8 +146,8 @@ class Surge:
             locust.set_users(users)
             progress.report(f"loading {self._subject} with {locust.level}")
             raised_at = time.monotonic()
-            self._wait_for_decision()
-            usage, generator_cores = self._usage(), fmean(second.cpu for second in locust.seconds()[-WARMUP_S:])
+            usage = self._wait_for_decision()
+            generator_cores = fmean(second.cpu for second in locust.seconds()[-WARMUP_S:])
             if self._has_scaled() or usage is None or usage >= CLEAR_USAGE:
                 return raised_at
             users = next_users(users, usage, generator_cores)
@@ -165,14 +165,19 @@ class Surge:
         usage_at_minimum = (self._usage() or 0.0) * self._latest().ready / self._minimum
         return max(1, math.floor(locust.users * REMAINING_USAGE / max(usage_at_minimum, WANTED_USAGE)))
 
-    def _wait_for_decision(self) -> None:
-        """Wait until the autoscaler acts, or until metrics of the new load show that it won't."""
+    def _wait_for_decision(self) -> float | None:
+        """Wait until the autoscaler acts, or until metrics of the new load show that it won't. Return the usage.
+
+        That is the mean of all readings, because one may be off by a third, and too much load saturates the machine.
+        """
         since = time.time() + POLL_S  # when the new users run
-
-        def is_decided() -> bool:
-            return self._has_scaled() or ((usage := self._usage(since)) is not None and usage < TOLERATED_USAGE)
-
-        _wait(is_decided, self._decision_s)
+        readings = []
+        for _ in attempts(self._decision_s, POLL_S):
+            if (usage := self._usage(since)) is not None:
+                readings.append(usage)
+            if self._has_scaled() or (readings and fmean(readings) < TOLERATED_USAGE):
+                break
+        return fmean(readings) if readings else self._usage()
 
     def _hold(self, locust: RunningTraffic, peak_start: float) -> float:
         """Wait until the new pods serve with a normal latency, or should have. Return when the peak ends."""

@@ -161,7 +161,7 @@ def _health_checks(context: ExperimentContext, name: str, aliases: Collection[st
 
 def _tcp_ports(snapshot: Snapshot, name: str) -> tuple[int, ...]:
     service = snapshot.get_object(Service, *name.split("/", 1))
-    return tuple(port.port for port in (service and service.spec.ports) or () if port.protocol == "TCP")
+    return tuple(port.port for port in service.tcp_ports()) if service else ()
 
 
 def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Subject:

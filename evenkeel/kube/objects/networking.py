@@ -59,6 +59,11 @@ class Service(Object):
         cluster_ips = dict.fromkeys([self.spec.cluster_ip, *(self.spec.cluster_ips or ())])
         return [address for address in cluster_ips if address not in ("", "None")]
 
+    def tcp_ports(self, name_or_number: str | int | None = None) -> list[ServicePort]:
+        """Return the TCP port with that name or number as a list, or without either, all TCP ports."""
+        ports = (port for port in self.spec.ports or () if port.protocol == "TCP")
+        return [port for port in ports if not name_or_number or str(name_or_number) in (str(port.port), port.name)]
+
 
 class EndpointConditions(Model):
     """The conditions of an endpoint. An absent `ready` or `serving` counts as true.

@@ -21,6 +21,7 @@ import pytest
 from grpc_health.v1 import health, health_pb2, health_pb2_grpc
 
 from evenkeel.base.timing.waiting import wait_until
+from evenkeel.chaos.clients.addresses import link
 from evenkeel.chaos.clients.addresses.messages import Connected
 from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.functions import journeys, settling
@@ -146,6 +147,17 @@ def test_closed_connections_leave_nothing_open_and_the_relay_listens_nowhere(ech
 def test_a_refusal_by_the_service_is_not_the_fault_of_the_path() -> None:
     assert timed(partial(ask_anew, address_of(NOBODY))).error
     assert not forwarder.gaps().cuts
+
+
+def test_a_refusal_that_arrives_before_a_silent_client_leaves_is_not_lost() -> None:
+    address = address_of(NOBODY)
+
+    def is_noticed() -> bool:
+        with connect(address):
+            time.sleep(link.AT_ONCE_S / 2)
+        return bool(forwarder.gaps().unseen_failures)
+
+    assert wait_until(is_noticed, PATIENCE_S)
 
 
 @pytest.mark.parametrize("data", [b"", b"event"])

@@ -146,7 +146,7 @@ def test_a_write_is_sent_once_and_judged_as_its_probe_says(
 @pytest.mark.parametrize(
     ("users", "usage", "cores", "expected"),
     [
-        (10, 0.75, 0, 20),
+        (10, 0.7, 0, 20),
         (10, 0, 0, 100),
         (100, 0.1, 0.35, 200),
         (100, 0.1, 0.7, None),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from evenkeel.chaos.clients.traffic.recording import Recording, Request, Status
 from evenkeel.chaos.load import generator, seconds
@@ -48,3 +49,9 @@ def test_a_generator_at_its_limit_is_the_bottleneck(limited: dict[str, float]) -
 
 def test_empty_recording_is_inconclusive() -> None:
     assert generator.bottleneck([]) == "locust recorded nothing"
+
+
+@pytest.mark.parametrize(("interrupted_s", "is_bottleneck"), [(2, False), (10, True)])
+def test_a_relay_that_is_often_interrupted_is_the_bottleneck(interrupted_s: int, is_bottleneck: bool) -> None:
+    stats = [replace(_stats(t), ok=0, unmeasured=50) if 0 < t <= interrupted_s else _stats(t) for t in range(100)]
+    assert bool(generator.bottleneck(stats)) is is_bottleneck

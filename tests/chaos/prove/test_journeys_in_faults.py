@@ -33,8 +33,9 @@ def interrupted(start: float, end: float) -> Requests:
     [(Failing(1, 5), 0), (Failing(1, 15), 1), (Failing(17, 21), 5)],
     ids=["within the limit", "over it", "ended by the rollback"],
 )
-def test_a_journey_has_the_limit_of_the_cell(outage: Failing, code: int) -> None:
-    assert exit_code(Scenario.NODE, requests(WEB), journey(outage)) == code
+@pytest.mark.parametrize("scenario", [Scenario.NODE, Scenario.CONTROL_PLANE])
+def test_a_journey_has_the_limit_of_the_cell(scenario: Scenario, outage: Failing, code: int) -> None:
+    assert exit_code(scenario, requests(WEB), journey(outage)) == code
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@ A fault is injected at 0 s, is in place from 1 s, and is lifted at 20 s. The pod
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Callable, Iterable
 from math import inf
 from typing import Any, NamedTuple
@@ -113,6 +114,8 @@ def result_of(application: Application, recorded: Trial, **fields: Any) -> Resul
         "hit": [f"{kind} {name}" for name in hit for kind in ("Deployment", "Service")],
         "healed": "2026-01-31T09:30:20Z",
     }
+    if planned.kind is Scenario.CONTROL_PLANE:  # it hits no pod, but its block has probes of its own
+        recorded = dataclasses.replace(recorded, fault=fault(Scenario.NODE))
     return experiment(*fault_history.targets(application, recorded, Clock()), **defaults | fields)
 
 

@@ -194,7 +194,8 @@ class Connection(asyncio.Protocol):
                 self._close_if_ended()
             case Frame.RESET:
                 self._detach()
-                self.reset()
+                is_silent = not (self._has_sent or self._has_response)  # first see whether it leaves at once
+                asyncio.get_running_loop().call_later(AT_ONCE_S if is_silent else 0, self.reset)
             case Frame.EXHAUSTED:
                 self.cut()
 

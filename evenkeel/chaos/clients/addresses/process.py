@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import atexit
 import math
-import os
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 from contextlib import suppress
@@ -20,6 +18,7 @@ from msgspec.structs import replace
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients.addresses import messages
 from evenkeel.chaos.clients.addresses.messages import HEARTBEAT_S, Config
+from evenkeel.chaos.clients.line_file import LineFile
 from evenkeel.chaos.history.calls import RESOLUTION_S, CallHistory
 from evenkeel.chaos.history.path_gaps import PathGaps, Period, add_period
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -102,7 +101,6 @@ class ForwarderProcess:
     def __init__(self) -> None:
         self._config = Config()
         self._log = PathLog()
-        self._offset = 0
         self._process: subprocess.Popen[bytes] | None = None
         self._reading, self._configuring = threading.RLock(), threading.RLock()
 
@@ -138,11 +136,11 @@ class ForwarderProcess:
         raise AddressError("the process that forwards the addresses of Services has stopped; run this again")
 
     def _start(self) -> subprocess.Popen[bytes]:
-        self._events = tempfile.TemporaryFile()  # noqa: SIM115 - `stop` closes it
+        self._events = LineFile()
         self._process = subprocess.Popen(
             [sys.executable, "-m", "evenkeel.chaos.clients.addresses.forwarder"],
             stdin=subprocess.PIPE,
-            stdout=self._events,
+            stdout=self._events.file,
             cwd=Path(__file__).resolve().parents[4],
             start_new_session=True,  # fixtures may still need their addresses after Ctrl-C
         )
@@ -154,19 +152,15 @@ class ForwarderProcess:
             if self._process is not None:
                 self._process.kill()
                 self._process.communicate()
-                self._events.close()
-            self._process, self._config, self._log, self._offset = None, Config(), PathLog(), 0
+                self._events.file.close()
+            self._process, self._config, self._log = None, Config(), PathLog()
 
     def log(self) -> PathLog:
         """Return the log with all events so far."""
         with self._reading:
             if self._process is not None:
-                descriptor = self._events.fileno()
-                data = os.pread(descriptor, os.fstat(descriptor).st_size - self._offset, self._offset)
-                complete = data[: data.rfind(b"\n") + 1]
-                self._offset += len(complete)
-                for event in _decoder.decode_lines(complete):
-                    self._log.add(event)
+                for line in self._events.new_lines():
+                    self._log.add(_decoder.decode(line))
             return self._log
 
     def was_used_since(self, moment: float) -> bool:

@@ -50,11 +50,10 @@ def find(rest: Rest, reference: str) -> tuple[str, int]:
 
 def select_port(service: Service, wanted: str) -> ServicePort:
     """Return the TCP port with that name or number, or else the only one. Raises `AddressError`."""
-    ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
-    matching = [port for port in ports if wanted in ("", str(port.port), port.name)]
+    matching = service.tcp_ports(wanted)
     if len(matching) != 1:
         name = "/".join(service.key)
-        choices = ", ".join(f"{name}:{port.name or port.port}" for port in ports)
+        choices = ", ".join(f"{name}:{port.name or port.port}" for port in service.tcp_ports())
         raise AddressError(f"name one TCP port of Service {name}; it has {choices or 'none'}")
     return matching[0]
 

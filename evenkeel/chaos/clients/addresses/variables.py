@@ -11,7 +11,7 @@ from evenkeel.chaos.clients.addresses.process import forwarder
 
 
 def expand(template: str) -> str:
-    """Return a value of the policy's `addresses` with the addresses of its Services. Raises `AddressError`."""
+    """Replace each Service in a value of the policy's `addresses` by its address. Raises `AddressError`."""
     return addresses.fill(template, lambda service: (LOOPBACK, forwarder.port(service)))
 
 

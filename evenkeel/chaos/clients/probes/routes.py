@@ -62,7 +62,7 @@ def pages(rest: Rest, app: Application, wanted: Sequence[str], path: str = "/") 
 
 def _further_pages(rest: Rest, app: Application, wanted: Sequence[str], path: str, main: Target) -> Iterator[Target]:
     services, template = services_of(rest, app)
-    ports = [(service, port) for service in services for port in _tcp_ports(service)]
+    ports = [(service, port) for service in services for port in service.tcp_ports()]
     covered = {
         health.port_number(port.target, template)
         for service, port in ports
@@ -134,7 +134,7 @@ def _on_each_route(
     services, template = services_of(rest, app)
     by_route: dict[str, Target] = {}
     for service in services:
-        if (ports := _tcp_ports(service)) and (request := choose(ports, template)):
+        if (ports := service.tcp_ports()) and (request := choose(ports, template)):
             for route, target in _by_route(app, service, template, request, wanted).items():
                 by_route.setdefault(route, msgspec.structs.replace(target, expect=expect))
     return [health.classify_target(target, template, by_user=False) for target in by_route.values()]
@@ -149,10 +149,6 @@ def services_of(rest: Rest, app: Application) -> tuple[list[Service], PodTemplat
     if app.service and app.is_custom:  # its other Services may lead to other pods
         selecting = selecting[:1]
     return selecting, template
-
-
-def _tcp_ports(service: Service) -> list[ServicePort]:
-    return [port for port in service.spec.ports or () if port.protocol == "TCP"]
 
 
 def _by_route(

@@ -152,8 +152,7 @@ def require_service(key: str, names: Collection[str]) -> None:
 
 def service_port(probe: Probe, service: Service) -> ServicePort:
     """Return the port to which a probe is sent. Raises `ValueError` unless it selects exactly one."""
-    ports = [port for port in service.spec.ports or () if port.protocol == "TCP"]
-    matching = [port for port in ports if probe.port is None or str(probe.port) in (str(port.port), port.name)]
+    ports, matching = service.tcp_ports(), service.tcp_ports(probe.port)
     if len(matching) == 1:
         return matching[0]
     choices = ", ".join(f"{port.port} ({port.name})" if port.name else str(port.port) for port in ports) or "none"

@@ -6,7 +6,6 @@ import os
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 from contextlib import suppress
 from functools import cache
@@ -22,6 +21,7 @@ from evenkeel.base.profile.fields import MAX_LOCUST_USERS, Traffic
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.addresses import variables
 from evenkeel.chaos.clients.addresses.process import forwarder
+from evenkeel.chaos.clients.line_file import LineFile
 from evenkeel.chaos.clients.traffic.recording import Recording
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.safety.process import terminate_group
@@ -108,8 +108,7 @@ class Locust:
         if not path.is_file():
             raise LocustfileError(traffic, "there is no such file")
         self._traffic = traffic
-        self._file = tempfile.TemporaryFile()  # noqa: SIM115 - `stop` closes it
-        self._offset = 0
+        self._records = LineFile()
         self._recording = Recording()
         self._lock = threading.Lock()  # a stop condition reads from its own thread
         config = {
@@ -119,7 +118,7 @@ class Locust:
             "users": traffic.users,
             "spawn_rate": traffic.spawn_rate,
             "timeout_s": traffic.timeout_s,
-            "fd": self._file.fileno(),
+            "fd": self._records.file.fileno(),
             "check": import_only,
             "shape": shape,
         }
@@ -136,7 +135,7 @@ class Locust:
             stdin=subprocess.PIPE,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
-            pass_fds=[self._file.fileno()],
+            pass_fds=[self._records.file.fileno()],
             start_new_session=True,
         )
         self.pid = self._process.pid  # of its process group too
@@ -175,12 +174,8 @@ class Locust:
     def recording(self) -> Recording:
         """Return a copy of the records so far. After `stop`, they no longer change."""
         with self._lock:
-            if not self._file.closed:
-                descriptor = self._file.fileno()
-                data = os.pread(descriptor, os.fstat(descriptor).st_size - self._offset, self._offset)
-                complete = data[: data.rfind(b"\n") + 1]
-                self._offset += len(complete)
-                for line in complete.splitlines():
+            if not self._records.file.closed:
+                for line in self._records.new_lines():
                     self._recording.add(line)
                 self._recording.gaps = forwarder.gaps()
             recording = self._recording
@@ -188,13 +183,13 @@ class Locust:
 
     def stop(self) -> None:
         """End the recording, the users, and every process that they started. A second call does nothing."""
-        if self._file.closed:
+        if self._records.file.closed:
             return
         try:
             self.recording()
         finally:
             with self._lock:
-                self._file.close()
+                self._records.file.close()
             try:
                 terminate_group(self._process.pid, STOP_TIMEOUT_S)
             finally:

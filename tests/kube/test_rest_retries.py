@@ -1,4 +1,4 @@
-"""A DELETE that is retried after a load balancer closed the connection removes only the intended object."""
+"""Requests are retried where that is safe. A DELETE then removes only the intended object."""
 
 from __future__ import annotations
 
@@ -28,6 +28,7 @@ class FakeApiServer:
         self.connections_to_close = 0
         self.processed = True
         self.request_count = 0
+        self.statuses: list[int] = []  # of the next requests other than a DELETE
         api = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -41,6 +42,15 @@ class FakeApiServer:
                 if should_close:
                     self.close_connection = True
                     return
+                self.respond(status)
+
+            def do_GET(self) -> None:
+                self.respond(api.statuses.pop(0))
+
+            def do_POST(self) -> None:
+                self.do_GET()
+
+            def respond(self, status: int) -> None:
                 self.send_response(status)
                 self.send_header("Content-Length", "0")
                 self.end_headers()
@@ -98,3 +108,10 @@ def test_a_replacement_with_another_uid_is_not_deleted(api: FakeApiServer, rest:
     with pytest.raises(RestError, match="409"):
         rest.delete_by_uid(POD_PATH, "first")
     assert (api.uid, api.request_count) == ("second", 1)
+
+
+def test_only_a_read_is_retried_while_the_server_is_busy(api: FakeApiServer, rest: Rest) -> None:
+    api.statuses = [429, 429, 200, 429, 201]
+    rest.request("GET", POD_PATH)
+    with pytest.raises(RestError, match="429"):
+        rest.request("POST", f"{POD_PATH}/eviction")
