@@ -17,16 +17,13 @@ import msgspec
 
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.timer_slack import TIMER_SLACK_NS
 from evenkeel.lab.artifacts import Artifacts
 from evenkeel.lab.layout import FABRIC_PREFIX, Machine
 from evenkeel.lab.machines import cgroups, fabric
 from evenkeel.lab.machines.processes import Process, run_on_host, spawn, wait_for_exit, wait_for_file
 
 APPLIANCE_SCRIPT = Path(__file__).with_name("appliance.sh")  # boots a machine that is not a Kubernetes node
-# How late the kernel may end a sleep, to serve several with one interrupt (default 50 µs; see prctl(2)).
-# After each request, the runtime of a Go program polls every 20 µs for a while, and a lab has about a hundred such
-# programs. With 2 ms, they poll far less often.
-TIMER_SLACK_NS = 2_000_000
 _BOOT_TIMEOUT_S = 20.0
 _POWER_CUT_FILE = "cut"  # a file with the id of the boot whose power has been cut
 

@@ -16,7 +16,7 @@ import yaml
 
 from evenkeel.base.confidentiality import private_files, redact
 from evenkeel.base.wording import join_truncated
-from evenkeel.kube.clusters import addons
+from evenkeel.kube.clusters import addons, timer_slack
 from evenkeel.kube.clusters.cluster import (
     Cluster,
     ClusterError,
@@ -252,6 +252,7 @@ def _create_cluster(progress: ProgressCallback, addon_names: Sequence[str], size
     progress(f"creating a kind cluster of {size}")
     _create_nodes(size, output)
     cluster = find(None, CONTEXT)
+    timer_slack.extend(cluster)
     progress("starting Prometheus and the add-ons")
     prometheus_server(cluster).start(CLUSTER_NAME)
     install(cluster, addon_names)

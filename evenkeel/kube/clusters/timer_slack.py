@@ -1,0 +1,25 @@
+"""Lets nodes that share a machine spend less of its CPUs on timers.
+
+Source: prctl(2), PR_SET_TIMERSLACK; systemd-system.conf(5).
+"""
+
+from __future__ import annotations
+
+from evenkeel.kube.clusters.cluster import Cluster
+
+# How late the kernel may end a sleep, to serve several with one interrupt (default 50 µs).
+# After each request, the runtime of a Go program polls every 20 µs for a while, and a cluster has about a hundred such
+# programs. With 2 ms, they poll far less often.
+TIMER_SLACK_NS = 2_000_000
+TIMEOUT_S = 60.0
+# New processes inherit it from the running ones, and after a power cut from systemd.
+_SCRIPT = f"""
+for thread in /proc/[0-9]*/task/*; do echo {TIMER_SLACK_NS} > /proc/${{thread##*/}}/timerslack_ns; done
+echo TimerSlackNSec={TIMER_SLACK_NS} >> /etc/systemd/system.conf
+"""
+
+
+def extend(cluster: Cluster) -> None:
+    """Set the slack on all nodes of a disposable cluster, where its container engine permits. Raises `ClusterError`."""
+    for node in cluster.nodes():
+        cluster.exec(node.name, ["sh", "-c", _SCRIPT], TIMEOUT_S)
