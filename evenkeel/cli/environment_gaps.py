@@ -56,7 +56,7 @@ def unjudged_objectives(objectives: Sequence[Objective], experiments: Sequence[E
         checks = [check for _, check in _objective_checks(experiments) if check.subject == objective.name]
         if unknown := [check for check in checks if check.verdict is Verdict.UNKNOWN]:
             lines.append(f"objective {unknown[0].message} (in {len(unknown)} of {count(len(checks), 'fault')})")
-        elif not checks:
+        elif all(check.verdict is Verdict.NOT_APPLICABLE for check in checks):
             lines.append(f"objective {objective.name}: no fault has judged it")
     return lines
 

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.timer_slack import TIMER_SLACK_NS
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
-from evenkeel.lab.machines.power import TIMER_SLACK_NS
 from evenkeel.lab.timings import FAST
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="lab")]

@@ -212,7 +212,15 @@ class _Workload(_View):
                 evidence = f"{self._summary(requests)} while an old pod was stopping"
                 yield self._sighting(Kind.CUT_AT_SHUTDOWN, names, evidence, requests)
                 return
+        if all(self._is_cold_start(call) for requests in disturbed for call in self.trial.failures(requests)):
+            evidence = f"{self._summary(disturbed[0])} right after a new pod was Ready"
+            yield self._sighting(Kind.READY_TOO_EARLY, names, evidence, disturbed[0])
+            return
         yield self._sighting(Kind.FAILED_REQUESTS, names, self._summary(disturbed[0]), disturbed[0])
+
+    def _is_cold_start(self, call: Call) -> bool:
+        """Return whether a response was right but late, and among the first that a new pod can have given."""
+        return outcome(call) is Outcome.OK and call.start - self._latest_start(call) <= PROPAGATION_S
 
     @property
     def _stopped(self) -> list[PodLife]:

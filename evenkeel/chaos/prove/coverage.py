@@ -10,8 +10,10 @@ from urllib.parse import urlsplit
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
 from evenkeel.base.result.probe_summary import bare_reason
+from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history import path_gaps
+from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.prove import causes, control_group, durations
 from evenkeel.chaos.prove.experiments import possible_aliases
 from evenkeel.chaos.prove.model import Application
@@ -64,7 +66,7 @@ def omission(
         f"{each.name} was not measured throughout the fault" for each in gaps if each.is_users or not cuts_power
     ]
     reasons += _ended_by_rollback(trial) if trial.fault.hits_nodes else ()
-    reasons += _relay_gaps(trial, relevant)
+    reasons += _relay_gaps(trial, relevant, application.limit_s(subject.service, subject.kind))
     reasons += [
         f"the work of {name} can't be judged: {each.problem}" for name, each in trial.work.items() if each.problem
     ]
@@ -96,16 +98,28 @@ def _ended_by_rollback(trial: Trial) -> list[str]:
     return [f"{requests.name} still failed at the rollback" for requests in failing if requests.journey]
 
 
-def _relay_gaps(trial: Trial, relevant: Sequence[Requests]) -> Iterator[str]:
-    """Yield the user's clients that have missed too much. Real requests from within the cluster bridge a short gap."""
-    limit_s = MAX_UNMEASURED_IN_POWER_CUT_S if trial.fault.cuts_power else MAX_UNMEASURED_S
+def _relay_gaps(trial: Trial, relevant: Sequence[Requests], limit_s: float | None) -> Iterator[str]:
+    """Yield the user's clients that have missed too much. Real requests from within the cluster bridge a short gap.
+
+    A power cut is judged only by the length of its outage, so there a gap that can't exceed `limit_s` needs none.
+    """
+    cuts_power = trial.fault.cuts_power
+    longest_s = MAX_UNMEASURED_IN_POWER_CUT_S if cuts_power else MAX_UNMEASURED_S
     is_bridged = any(requests.is_real and not requests.is_users for requests in relevant)
     for requests in relevant:
         if periods := trial.unmeasured(requests):
-            is_short = sum(end - start for start, end in periods) <= limit_s
+            is_short = sum(end - start for start, end in periods) <= longest_s
             has_resumed = bool(requests.started_between(periods[-1][1], inf))
-            if not (is_bridged and is_short and has_resumed):
+            is_harmless = cuts_power and _worst_case_s(trial, requests) <= (limit_s or 0.0)
+            if not ((is_bridged or is_harmless) and is_short and has_resumed):
                 yield f"{requests.name}: {path_gaps.describe(periods)}"
+
+
+def _worst_case_s(trial: Trial, requests: Requests) -> float:
+    """Return the longest outage that a client would have had if all of its unmeasured calls had failed."""
+    missed = (Call(requests.name, at, 0.0, "unmeasured") for period in trial.unmeasured(requests) for at in period)
+    outage = compute_outage(CallHistory.of([*trial.calls(requests), *missed]).calls)
+    return max(outage.longest, outage.proven_s)
 
 
 def may_have_been_idle(application: Application, trial: Trial, subject: Subject) -> bool:

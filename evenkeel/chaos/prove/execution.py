@@ -24,6 +24,7 @@ from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.block_clients import BlockClients, ClusterProbes, Probes
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import metrics, own_traffic
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.network import edge_filters
@@ -68,6 +69,14 @@ class _Readings(BlockClients):
 
     def read_evidence(self) -> None:
         self.measurement.read_cpu_usage(self.run)
+
+
+class _FurtherProbes(Probes):
+    """The probes of a fault that needs some of its own, while those of the plan go on."""
+
+    def __init__(self, run: ExperimentRun) -> None:
+        super().__init__(run)
+        self.measurement.is_beside_traffic = True
 
 
 @dataclass
@@ -182,8 +191,8 @@ class Executor:
     ) -> tuple[list[Block], list[str]]:
         """Return the closed blocks, and the targets whose calls were never made."""
         outermost, *inner = experiments.prepare(application, fault, settings, remaining_s)
-        beside_traffic = ClusterProbes if fault.hits_nodes else _Readings
-        blocks = [self._block(outermost, Probes if experiments.needs_own_probes(fault, settings) else beside_traffic)]
+        readings = ClusterProbes if fault.hits_nodes else _Readings
+        blocks = [self._block(outermost, _FurtherProbes if experiments.needs_own_probes(fault, settings) else readings)]
         blocks += [self._block(prepared, BlockClients, is_inner=True) for prepared in inner]
         unused: list[str] = []
         skip_wait = self._eviction_wait(blocks[0]).poll if application.may_evict_early(fault) else None

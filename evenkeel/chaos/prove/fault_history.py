@@ -26,7 +26,7 @@ from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.prove import durations
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.trial import STEADY_S, Sighting, Trial
-from evenkeel.chaos.result import Check, Result, Target
+from evenkeel.chaos.result import Check, Result, Target, Verdict
 
 CALLER_KIND = "caller"
 """The kind of the requests during the restart of a prerequisite. Unlike `app`, it fills no cell."""
@@ -99,8 +99,7 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
         if any(subject.dependency and not self.application.call(subject).soft for subject in self.fault.subjects):
             only_shown.add(objectives.CHECK_NAME)  # no service can meet them without a dependency that it needs
         checks = tuple(
-            structs.replace(check, affects_verdict=False) if check.name in only_shown else check
-            for check in conclusion.record.checks
+            _without_limit(check) if check.name in only_shown else check for check in conclusion.record.checks
         )
         described = [block.experiment for block in self.blocks]
         measured = structs.replace(
@@ -120,6 +119,13 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
         limit_s += durations.slowest_start_s(self.application, self.application.affected(self.fault))
         of_fault = {**policy.budgets.get(fault, {}), step: limit_s}
         return structs.replace(policy, budgets={**policy.budgets, fault: of_fault})
+
+
+def _without_limit(check: Check) -> Check:
+    """An objective that need not be met need not have a value either, as when all pods restart."""
+    has_no_value = check.name == objectives.CHECK_NAME and check.verdict is Verdict.UNKNOWN
+    verdict = Verdict.NOT_APPLICABLE if has_no_value else check.verdict
+    return structs.replace(check, verdict=verdict, affects_verdict=False)
 
 
 def has_lasting_damage(application: Application, trial: Trial) -> bool:

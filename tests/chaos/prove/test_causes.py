@@ -72,9 +72,10 @@ def test_a_kept_alive_connection_that_ends_with_its_pod_is_cut_at_shutdown() -> 
     assert found(ROLLOUT, requests(WEB), kept, pods=REPLACED) == {(Kind.CUT_AT_SHUTDOWN, WEB)}
 
 
-def test_a_late_response_was_not_cut_although_a_pod_was_stopping() -> None:
-    kept = requests(WEB, Failing(5.25, 6, Outcome.OK, 200, 3), reuse=True)
-    assert found(ROLLOUT, requests(WEB), kept, pods=REPLACED) == {(Kind.FAILED_REQUESTS, WEB)}
+@pytest.mark.parametrize(("start", "kind"), [(5.25, Kind.READY_TOO_EARLY), (7.25, Kind.FAILED_REQUESTS)])
+def test_a_late_response_was_not_cut_although_a_pod_was_stopping(start: float, kind: Kind) -> None:
+    kept = requests(WEB, Failing(start, start + 0.75, Outcome.OK, 200, 3), reuse=True)
+    assert found(ROLLOUT, requests(WEB), kept, pods=REPLACED) == {(kind, WEB)}
 
 
 def test_only_a_rollout_shows_how_long_a_pod_takes_to_stop() -> None:

@@ -44,11 +44,13 @@ def test_a_journey_has_the_limit_of_the_cell(scenario: Scenario, outage: Failing
         (Scenario.NODE, requests(WEB), (1, 12), 0),
         (Scenario.NODE, requests(WEB), (1, 19), 5),
         (Scenario.NODE, requests(WEB), (35, 41), 5),
-        (Scenario.NODE, health_checks(WEB), (1, 3), 5),
+        (Scenario.CONTROL_PLANE, health_checks(WEB), (1, 3), 0),
+        (Scenario.CONTROL_PLANE, health_checks(WEB), (1, 12), 5),
+        (Scenario.POD, health_checks(WEB), (1, 3), 5),
         (Scenario.POD, requests(WEB), (1, 12), 5),
     ],
 )
-def test_a_gap_of_the_relay_blames_nobody_and_only_real_requests_bridge_a_short_one(
+def test_a_gap_of_the_relay_blames_nobody_and_passes_only_if_it_is_bridged_or_within_the_limit(
     scenario: Scenario, probes: Requests, gap: tuple[float, float], code: int
 ) -> None:
     assert exit_code(scenario, probes, interrupted(*gap)) == code

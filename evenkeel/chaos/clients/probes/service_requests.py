@@ -171,7 +171,9 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
             timeout_s = min(HANG_S, max(guess.timeout_s, 4 * max(call.duration_s for call in calls)))
             page = replace(guess, good_status=(min(statuses), max(statuses) + 99), timeout_s=timeout_s)
             is_login = any(search.name in matched for search in searches[guess.name])
-            working.append(replace(page, probe=page.probe + LOGIN_PAGE) if is_login else page)
+            if is_login:  # it may store a session for each request
+                page = replace(at_half_rate(page), probe=page.probe + LOGIN_PAGE)
+            working.append(page)
         else:
             rejected.append(Sent(guess, [call for call in calls if not call.ok]))
     failing = {target.application for target, _ in rejected if not target.further_port}
@@ -214,6 +216,11 @@ def _may_be_warming_up(call: Sample) -> bool:
     """A Ready pod may not serve yet. Waiting does not help a request that it rejects, or can't understand."""
     is_rejected = HTTPStatus.BAD_REQUEST <= call.status < HTTPStatus.INTERNAL_SERVER_ERROR
     return not (call.ok or is_rejected or call.outcome is Outcome.PROTOCOL)
+
+
+def at_half_rate(target: Target) -> Target:
+    """Return the request for one of two clients that share its rate, as far as that can hide no outage."""
+    return replace(target, interval_s=max(target.interval_s, min(2 * target.interval_s, MAX_INTERVAL_S)))
 
 
 def as_real_clients(targets: Sequence[Target]) -> list[Target]:

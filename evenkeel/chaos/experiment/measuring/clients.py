@@ -102,7 +102,13 @@ def planned_targets(run: ExperimentRun, measurement: Measurement) -> list[Target
     for target in placements.usable(context, defaults):
         if target.application not in covered:
             targets.setdefault(target.name, target)  # two applications may share a Service
-    return long_timeouts.with_copies(context, list(targets.values()))
+    planned = map(_beside_traffic, targets.values()) if measurement.is_beside_traffic else targets.values()
+    return long_timeouts.with_copies(context, list(planned))
+
+
+def _beside_traffic(target: Target) -> Target:
+    """Three clients at the full rate could overload the pods that a fault leaves, and the fault would be blamed."""
+    return service_requests.at_half_rate(target) if target.kind == "app" and target.protocol == "http" else target
 
 
 def start(run: ExperimentRun, measurement: Measurement) -> None:

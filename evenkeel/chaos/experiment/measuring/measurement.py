@@ -31,6 +31,7 @@ class Measurement(msgspec.Struct):
     profile_probes: ProfileProbes = msgspec.field(default_factory=ProfileProbes)  # the policy's probes
     pages: Choice = msgspec.field(default_factory=Choice)  # `GET /` to the applications that have none
     has_other_clients: bool = False  # which measure the applications in place of the probes
+    is_beside_traffic: bool = False  # other clients send the same requests
     is_refused: bool = False  # because nothing would measure the application
     service_names: Mapping[str, Mapping[str, ServiceNames]] = {}  # read first: the fault may take the API down
     prober: Prober | None = None
