@@ -77,6 +77,7 @@ def summary(
     brief: bool = False,
     advice: bool = False,
     show_all: bool = False,
+    all_untested: bool = False,
     all_command: str = "--all",
 ) -> str:
     """Return the runs as text for this terminal: one screen as by `short_text.render`, or with `show_all` in full."""
@@ -86,7 +87,15 @@ def summary(
     width = min(shutil.get_terminal_size().columns, MAX_WIDTH)
     color = sys.stdout.isatty()
     if not show_all:
-        return short_text.render(runs, width=width, color=color, brief=brief, advice=advice, all_command=all_command)
+        return short_text.render(
+            runs,
+            width=width,
+            color=color,
+            brief=brief,
+            advice=advice,
+            all_untested=all_untested,
+            all_command=all_command,
+        )
     reports = [text.render(run, width=width, color=color, brief=brief) for run in runs]
     if len(runs) == 1 and runs[0].cluster.gates and not runs[0].cluster.outside:
         return reports[0]

@@ -25,7 +25,7 @@ from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, worst_exit_code
-from evenkeel.base.wording import join_truncated, printable
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context.settings import Settings, option_names
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.installer import Installer, admit_clients
@@ -323,10 +323,11 @@ class _EnvironmentRun:
         if code not in (0, EXIT_FAILED, EXIT_INTERRUPTED) and not run.problems:
             run.problems.append(reasons)  # so that no report says PASS
         self.writer.finish(model.State.INTERRUPTED if code == EXIT_INTERRUPTED else model.State.FINISHED, code)
-        typer.echo(f"\n{audit_output.summary([run], show_all=self.request.show_all, all_command='The report')}")
+        summary = audit_output.summary(
+            [run], show_all=self.request.show_all, all_untested=True, all_command="The report"
+        )
+        typer.echo(f"\n{summary}")
         found = weaknesses.of_run(run)
-        if found.untested and not self.request.show_all:
-            typer.echo(wrap_to_terminal("\n  ".join(["Not tested:", *map(printable, found.untested)]), hanging=3))
         if found.to_fix:
             typer.echo("To accept a weakness for now, add it below `findings:` in the baseline:")
             typer.echo("\n".join(map(found.baseline_line, found.to_fix)))

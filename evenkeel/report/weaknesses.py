@@ -20,6 +20,8 @@ _RANKS = {
 }
 """Harm that outlasts the fault comes first, and what an audit may have said already comes last."""
 
+UNTESTED_TITLE = "Not tested"
+
 
 @dataclass(frozen=True)
 class Weaknesses:
@@ -39,7 +41,7 @@ class Weaknesses:
             "Not confirmed": [f"{with_evidence(each)} {doubt(each)}" for each in self.unconfirmed],
             "Accepted": [f"{with_evidence(each)} Accepted by {each.accepted_by}." for each in self.accepted],
             services.TITLE: services.untested_lines(self.run.services),
-            "Not tested": self.untested,
+            UNTESTED_TITLE: self.untested,
             "Notes": self.notes,
         }
         return {title: lines for title, lines in remarks.items() if lines}

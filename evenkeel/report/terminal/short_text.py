@@ -58,12 +58,13 @@ def render(
     color: bool = False,
     brief: bool = False,
     advice: bool = False,
+    all_untested: bool = False,
     all_command: str = "--all",
 ) -> str:
     """Return the summary of one run per environment, in at most `MAX_LINES` lines if `width` is 80 or more.
 
-    `brief` omits the controls and faults. `advice` adds all advisory findings, beyond that limit. `all_command` is
-    how the user gets the long form.
+    `brief` omits the controls and faults. `advice` adds all advisory findings beyond that limit, and `all_untested`
+    all that was not tested. `all_command` is how the user gets the long form.
     """
 
     def lines(section: _Section, count: int) -> list[str]:
@@ -72,7 +73,7 @@ def render(
         return console.output.split("\n") if console.output else []
 
     summary = _Summary(runs, brief=brief, advice=advice, all_command=all_command)
-    sections = summary.sections()
+    sections = summary.sections(with_untested=not all_untested)
     blocks = [lines(section, section.shown) for section in sections]
 
     def grow(index: int) -> bool:
@@ -92,6 +93,9 @@ def render(
     growing = list(range(len(sections)))
     while growing:
         growing = [index for index in growing if grow(index)]
+    if all_untested:
+        untested = weaknesses.of_run(runs[0]).untested
+        blocks.insert(-1, lines(_notes(weaknesses.UNTESTED_TITLE, "-", untested), len(untested)))
     if policy := services.policy_advice(runs[0].services):  # in full, or it could not be pasted
         blocks.insert(-1, ["", policy])
     if advice:
@@ -119,7 +123,7 @@ class _Summary:
         matrices = [run.matrix for run in self.runs if run.matrix and matrix.services_of(run.matrix.rows)]
         self.assumptions = list(dict.fromkeys(line for each in matrices for line in each.assumed_defaults))
 
-    def sections(self) -> list[_Section]:
+    def sections(self, *, with_untested: bool) -> list[_Section]:
         """Return the sections in the order in which they are printed, each with the fewest entries it can have."""
         first = self.runs[0]
         rows = [row for group in self.groups for row in rows_of(group[0])]
@@ -132,6 +136,7 @@ class _Summary:
         # The defaults of the control plane's flags are the same for nearly every input.
         assumed = [line for line in self.assumptions if not line.startswith("--")]
         found = weaknesses.of_run(first)
+        remarks = found.remarks | ({} if with_untested else {weaknesses.UNTESTED_TITLE: []})
         return [
             _Section(self._print_headline),
             _notes("Fix first", "-", list(map(weaknesses.with_remedy, found.to_fix)), shown=1, wanted=(3, 8)),
@@ -141,7 +146,7 @@ class _Summary:
             _notes("Not evaluated", "?", [*gaps, *unknown], shown=1, wanted=(1, 2)),
             _Section(partial(measurements.print_results, first, measured), len(measured), shown=1, wanted=(5, 8)),
             _Section(self._print_fixes, min(len(self.fixes), 5), shown=1, wanted=(2, 3)),
-            *(_notes(title, "-", lines, wanted=(1, 2)) for title, lines in found.remarks.items()),
+            *(_notes(title, "-", lines, wanted=(1, 2)) for title, lines in remarks.items()),
             _Section(self._print_controls, 3 * len(self.failures), wanted=(2, 4)),
             _Section(self._print_unknown_controls, len(self.unknown)),
             _notes("Through dependencies", "-", chains),
