@@ -169,8 +169,9 @@ class Installer:
 def admit_clients(rest: Rest, scrapers: Collection[str]) -> list[str]:
     """Let Evenkeel's clients, and the IP addresses `scrapers`, through all NetworkPolicies. Return the policies' names.
 
-    What comes through an API server's proxy or a node port has the address of a node. So has a pod in the host's
-    network, which must not gain access: if the application has one, the workers are not admitted.
+    What comes through an API server's proxy, or from a probe pod through a node port, has the address of a node.
+    So has a pod in the host's network, which must not gain access: if the application has one,
+    the workers are not admitted.
 
     Raises:
         RestError: A request failed.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import platform
+import tarfile
 from math import inf
 from pathlib import Path
 from typing import Any
@@ -92,14 +93,20 @@ def test_an_image_goes_only_where_its_pods_can_run(tmp_path: Path, placement: st
 
 
 @pytest.mark.parametrize("has_option", [True, False])
-def test_images_are_saved_once_and_for_one_platform_if_docker_can(tmp_path: Path, has_option: bool) -> None:
+def test_images_are_saved_once_and_for_one_platform(tmp_path: Path, has_option: bool) -> None:
     docker = tmp_path / "docker"
     refusal = "" if has_option else "case $2 in --platform*) exit 125; esac"
     docker.write_text(f'#!/bin/sh\n{refusal}\necho "$*" >> {tmp_path}/saved')
     docker.chmod(0o755)
-    Engine(str(docker)).save(["a", "b"], "linux/amd64", "x.tar", 10)
+    with tarfile.open(archive := str(tmp_path / "images.tar"), "w") as written:
+        for name in ("oci-layout", "manifest.json"):
+            written.add(docker, name)
+    Engine(str(docker)).save(["a", "b"], "linux/amd64", archive, 10)
     [saved] = (tmp_path / "saved").read_text().splitlines()
-    assert ("--platform=linux/amd64" in saved) == has_option
+    with tarfile.open(archive) as loaded:
+        marker, manifest = loaded.getnames()
+    assert ("--platform=linux/amd64" in saved, marker == "oci-layout") == (has_option, has_option)
+    assert manifest == "manifest.json"
 
 
 @pytest.mark.parametrize(

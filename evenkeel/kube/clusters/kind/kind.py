@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import re
 import shutil
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -175,8 +176,7 @@ def load_local_images(
                 _kind("load", "image-archive", "--name", CLUSTER_NAME, "--nodes", nodes, archive)
             except ClusterError as error:
                 raise ClusterError(
-                    f"the nodes can't import {join_truncated(names)} ({error}); check the free disk space, "
-                    "and that a Docker with the containerd image store has version 28 or later"
+                    f"the nodes can't import {join_truncated(names)} ({error}); check the free disk space"
                 ) from error
     return sorted(name for names in archives.values() for name in names)
 
@@ -212,7 +212,7 @@ def _keeping_logs(run_directory: Path | None) -> Iterator[Path]:
             for file in filter(Path.is_file, Path(unredacted).rglob("*")):
                 kept = logs / file.relative_to(unredacted)
                 private_files.make_directory(kept.parent)
-                private_files.write(kept, redact.message(file.read_text(errors="replace")).encode())
+                private_files.write(kept, redact.lines(file.read_text(errors="replace")).encode())
             raise ClusterError(f"the cluster did not start: {error}; see the logs in {logs}") from error
 
 
@@ -272,8 +272,9 @@ def _create_nodes(size: Size, output: Path) -> None:
         result = program.run(command, COMMAND_TIMEOUT_S)
     output.write_text(printed := result.stdout + result.stderr)
     if result.returncode:
-        errors = (line.removeprefix("ERROR: ") for line in printed.splitlines() if line.startswith("ERROR: "))
-        raise ClusterError(program.last_line(next(errors, printed)))  # kubeadm's stack trace follows kind's error
+        # kind's error names the command, and kubeadm's, which follows it, the cause. Then comes a stack trace.
+        errors = re.findall(r"(?im)^error:? (.+)", printed)
+        raise ClusterError(program.last_line("\n".join(errors[:2]) or printed))
 
 
 def sample_manifests(names: Sequence[str] = tuple(DEPLOYMENTS)) -> str:

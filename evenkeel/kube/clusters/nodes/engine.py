@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import shutil
+import tarfile
 from collections.abc import Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 import msgspec
 
@@ -96,12 +98,22 @@ class Engine:
         arguments = [f"--output={archive}", *(["--multi-image-archive"] if self.program == "podman" else []), *images]
         if program.run([self.program, "save", f"--platform={platform}", *arguments], timeout_s).returncode:
             self.run("save", *arguments, timeout_s=timeout_s)
+            _hide_oci_index(archive)
 
     def published_url(self, container: str, port: int) -> str | None:
         """Return the HTTP URL on loopback at which a container's TCP port is published, or None if there is none."""
         result = program.run([self.program, "port", container, f"{port}/tcp"], COMMAND_TIMEOUT_S)
         on_loopback = [address for address in result.stdout.split() if address.startswith("127.0.0.1:")]
         return f"http://{on_loopback[0]}" if on_loopback else None
+
+
+def _hide_oci_index(archive: str) -> None:
+    """Rename `oci-layout` in place. containerd then reads `manifest.json`, which has one platform of each image."""
+    with Path(archive).open("r+b") as file, tarfile.open(fileobj=file) as tar:
+        if marker := next((member for member in tar if member.name == "oci-layout"), None):
+            marker.name = "unused"
+            file.seek(marker.offset)
+            file.write(marker.tobuf(tarfile.USTAR_FORMAT))
 
 
 def installed() -> list[Engine]:

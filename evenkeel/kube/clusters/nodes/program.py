@@ -62,5 +62,5 @@ def checked_output(result: CommandResult, description: str) -> str:
 
 def last_line(text: str) -> str:
     """Return the last line of a program's output, with secrets redacted and limited to 300 characters."""
-    lines = [line for line in redact.message(text).strip().splitlines() if line.strip()]
+    lines = [line for line in redact.lines(text).strip().splitlines() if line.strip()]
     return lines[-1].strip()[-300:] if lines else "no output"
