@@ -214,7 +214,7 @@ def run(root: Path, arguments: str, clusters: str = "") -> tuple[int, list[str]]
     script = f"""#!/bin/sh
         [ "$3" = --help ] && echo --retain && exit
         echo "$* $KUBECONFIG" >> {root}/calls
-        [ "$1" = export ] && echo "too many open files, token=hunter2hunter2" > "$5/kubelet.log"
+        [ "$1" = export ] && (seq 9999; echo "too many open files, token=hunter2hunter2") > "$5/kubelet.log"
         echo {clusters}
         [ "$1" != create ]"""
     files = {"bin/kind": script, "bin/docker": "#!/bin/sh\nexit 1", "calls": "", "k8s/web.yaml": ROBUST}
