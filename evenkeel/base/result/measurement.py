@@ -37,6 +37,7 @@ from evenkeel.base.result.model import Experiment, Target, Verdict
 STANDARD_ERRORS = 3.0  # a share that is further from its estimate is not chance
 MIN_EXPECTED_FAILURES = 10  # fewer may all miss the failed pods by chance
 TOO_FEW_REQUESTS = "too few requests were sent to tell; raise the `rate` of the probe"
+TRAFFIC_KIND = "traffic"  # of the targets of journeys and locustfiles
 LOAD_CHECK = "load-offered"
 """The check that passes if a workload had the load of its estimated overload during an experiment."""
 LOAD_NOT_OFFERED = "the estimate is for a higher load than this fault had; offer it with `prove --locustfile`"
@@ -241,6 +242,8 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
     targets = direct or [target for target in experiment.targets if _shows_harm(experiment, target, row, cell)]
     if not targets:
         return None
+    if _worst_impact(targets, experiment).effect is Effect.OK:  # otherwise the probes measure it more precisely
+        targets = [*targets, *_failed_journeys(experiment, row)]
     worst = _worst_impact(targets, experiment)
     gap = _incomplete_reason(experiment, targets)
     if gap and worst.effect is Effect.OK:
@@ -270,6 +273,12 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
         representative=not gap and not doubt and not unhurt_bystander,
         has_other_cause=bool(cell.chain and experiment.hit) and _missed_cause(row, cell, experiment),
     )
+
+
+def _failed_journeys(experiment: Experiment, row: Row) -> list[Target]:
+    """Return the user's own clients that had failures, and that are attributed to the service of `row`."""
+    attributed = (target for target in experiment.targets if (target.kind, target.service) == (TRAFFIC_KIND, row.name))
+    return [target for target in attributed if target.failed]
 
 
 def _stood_by(row: Row, cell: Cell, experiment: Experiment) -> bool:

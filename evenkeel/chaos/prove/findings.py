@@ -19,6 +19,7 @@ from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.record import SetAside
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.checks.verdict import excused
+from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, services, strengths
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
@@ -377,11 +378,20 @@ def _is_same(first: Weakness, second: Weakness) -> bool:
     return first.key == second.key or (is_symptom_of_other and first.service == second.service)
 
 
-def _shows_any(target: Target, sightings: Collection[Sighting]) -> bool:
-    """A sighting names one client, but the service's other clients fail for the same reason."""
-    clients = [sighting.requests for sighting in sightings if sighting.requests is not None]
-    called = {client.service for client in clients if client.service}
-    return any(client.name == target.name for client in clients) or (target.failed > 0 and target.service in called)
+def _attributed(target: Target, trial: Trial, sightings: Collection[Sighting]) -> Target:
+    """Return the target with whether it shows a weakness, and a user's client with its service, if only one fits.
+
+    A sighting names one client, but the service's other clients fail for the same reason.
+    """
+    called = [
+        (seen.requests.name, seen.requests.service or seen.weakness.service) for seen in sightings if seen.requests
+    ]
+    own = {service for name, service in called if name == target.name}
+    candidates = own or {subject.service for subject in trial.fault.subjects}
+    if target.kind == outages.KIND and len(candidates) == 1:
+        target = replace(target, service=min(candidates))
+    fails_with_others = target.failed > 0 and any(service == target.service for _, service in called)
+    return replace(target, shows_weakness=bool(own) or fails_with_others)
 
 
 def _with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Sighting]) -> Conclusion:
@@ -389,7 +399,7 @@ def _with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Si
     if not shown.record.proven and len(trial.unused) == len(trial.fault.targets):
         return shown.with_facts(not_applicable=coverage.UNUSED)
     lasts = any(each.weakness.kind in _UNHEALTHY or each.lasts for each in sightings)
-    targets = [replace(target, shows_weakness=_shows_any(target, sightings)) for target in shown.measured.targets]
+    targets = [_attributed(target, trial, sightings) for target in shown.measured.targets]
     shown = replace(shown, measured=replace(shown.measured, targets=targets))
     was_rolled_back = shown.measured.healed is not None
     return shown.with_facts(has_explained_outages=bool(sightings), has_explained_health=lasts and was_rolled_back)

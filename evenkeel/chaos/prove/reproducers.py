@@ -24,6 +24,7 @@ WIDTH = 100
 MIN_RECOVERY_TIMEOUT_S = 300.0
 RACE_ROUNDS = 3
 _RACES = (Kind.CUT_AT_SHUTDOWN, Kind.FAILED_REQUESTS, Kind.READY_TOO_EARLY)
+_MODULE_USES = {"os": "os.path.abspath(", "time": "time.sleep("}
 _TEMPLATE = '''\
 """{description}
 
@@ -75,7 +76,8 @@ def source(application: Application, sighting: Sighting, settings: Settings) -> 
     """Return the content of the test file."""
     weakness = sighting.weakness
     body = "\n".join(_body(application, sighting, settings))
-    imports = "import time\n\n" if "time.sleep(" in body else ""
+    imports = "".join(f"import {module}\n" for module, use in _MODULE_USES.items() if use in body)
+    imports += "\n" if imports else ""
     imports += "from evenkeel.testing import Chaos" + (", eventually" if "eventually(" in body else "")
     paragraphs = (describe_weakness(weakness), f"Measured: {weakness.evidence}. {remedy(weakness)}")
     return _TEMPLATE.format(
@@ -95,6 +97,13 @@ def _in_docstring(text: str) -> str:
 def _call(function: str, *values: object, **named: object) -> str:
     arguments = [*map(json.dumps, values), *(f"{name}={json.dumps(value)}" for name, value in named.items() if value)]
     return f"chaos.{function}({', '.join(arguments)})"
+
+
+def _path(file: str, settings: Settings) -> str:
+    """Return the code for an absolute path, because the test would look for a relative one beside its own file."""
+    if settings.environment:  # its command runs in the repository, perhaps on another machine
+        return f"os.path.abspath({json.dumps(relative_path(file))})"
+    return json.dumps(str(Path(file).absolute()))
 
 
 def _block(header: str, lines: list[str]) -> list[str]:
@@ -132,10 +141,10 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
     if requests.target is not None:
         client = _call("probe", requests.target.service, requests.target.request)
     elif requests.journey:
-        client = _call("journey", str(Path(requests.journey).absolute()))
+        client = f"chaos.journey({_path(requests.journey, settings)})"
     else:
-        locustfile = Path(settings.locustfile or settings.load_profile().traffic.locustfile)
-        client = _call("locust", str(locustfile.absolute()))  # the test would look beside its own file
+        locustfile = settings.locustfile or settings.load_profile().traffic.locustfile
+        client = f"chaos.locust({_path(locustfile, settings)})"
     if sighting.is_stalled:
         later = _block(f"{client} as later", [f"time.sleep({STEADY_S:.0f})"])
         return [*_block(f"{client} as client", lines), *later, "assert later.lost == 0"]

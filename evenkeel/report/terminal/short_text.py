@@ -49,6 +49,7 @@ class _Section:
     total: int = 0
     shown: int = 0
     wanted: tuple[int, int] = (0, 0)
+    title: str = ""
 
 
 def render(
@@ -73,7 +74,7 @@ def render(
         return console.output.split("\n") if console.output else []
 
     summary = _Summary(runs, brief=brief, advice=advice, all_command=all_command)
-    sections = summary.sections(with_untested=not all_untested)
+    sections = summary.sections()
     blocks = [lines(section, section.shown) for section in sections]
 
     def grow(index: int) -> bool:
@@ -94,8 +95,10 @@ def render(
     while growing:
         growing = [index for index in growing if grow(index)]
     if all_untested:
-        untested = weaknesses.of_run(runs[0]).untested
-        blocks.insert(-1, lines(_notes(weaknesses.UNTESTED_TITLE, "-", untested), len(untested)))
+        blocks = [
+            lines(section, section.total) if section.title == weaknesses.UNTESTED_TITLE else block
+            for section, block in zip(sections, blocks, strict=True)
+        ]
     if policy := services.policy_advice(runs[0].services):  # in full, or it could not be pasted
         blocks.insert(-1, ["", policy])
     if advice:
@@ -123,7 +126,7 @@ class _Summary:
         matrices = [run.matrix for run in self.runs if run.matrix and matrix.services_of(run.matrix.rows)]
         self.assumptions = list(dict.fromkeys(line for each in matrices for line in each.assumed_defaults))
 
-    def sections(self, *, with_untested: bool) -> list[_Section]:
+    def sections(self) -> list[_Section]:
         """Return the sections in the order in which they are printed, each with the fewest entries it can have."""
         first = self.runs[0]
         rows = [row for group in self.groups for row in rows_of(group[0])]
@@ -136,7 +139,6 @@ class _Summary:
         # The defaults of the control plane's flags are the same for nearly every input.
         assumed = [line for line in self.assumptions if not line.startswith("--")]
         found = weaknesses.of_run(first)
-        remarks = found.remarks | ({} if with_untested else {weaknesses.UNTESTED_TITLE: []})
         return [
             _Section(self._print_headline),
             _notes("Fix first", "-", list(map(weaknesses.with_remedy, found.to_fix)), shown=1, wanted=(3, 8)),
@@ -146,7 +148,7 @@ class _Summary:
             _notes("Not evaluated", "?", [*gaps, *unknown], shown=1, wanted=(1, 2)),
             _Section(partial(measurements.print_results, first, measured), len(measured), shown=1, wanted=(5, 8)),
             _Section(self._print_fixes, min(len(self.fixes), 5), shown=1, wanted=(2, 3)),
-            *(_notes(title, "-", lines, wanted=(1, 2)) for title, lines in remarks.items()),
+            *(_notes(title, "-", lines, wanted=(1, 2)) for title, lines in found.remarks.items()),
             _Section(self._print_controls, 3 * len(self.failures), wanted=(2, 4)),
             _Section(self._print_unknown_controls, len(self.unknown)),
             _notes("Through dependencies", "-", chains),
@@ -326,7 +328,7 @@ def _notes(
     def write(console: BufferedConsole, count: int) -> None:
         print_list(console, _title(title, count, len(lines)), [(bullet, _entry(line)) for line in lines[:count]])
 
-    return _Section(write, len(lines), shown, wanted)
+    return _Section(write, len(lines), shown, wanted, title)
 
 
 def verdict_line(runs: Sequence[Run]) -> Text:

@@ -7,7 +7,8 @@ import dataclasses
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.result.measurement import worst_measurement
 from evenkeel.chaos.history.path_gaps import PathGaps
 from evenkeel.chaos.prove.trial import Requests
 from tests.chaos.prove.applications import application, cell, service
@@ -54,3 +55,17 @@ def test_a_gap_of_the_relay_blames_nobody_and_passes_only_if_it_is_bridged_or_wi
     scenario: Scenario, probes: Requests, gap: tuple[float, float], code: int
 ) -> None:
     assert exit_code(scenario, probes, interrupted(*gap)) == code
+
+
+@pytest.mark.parametrize(
+    ("scenario", "outage", "effect", "failed"),
+    [(Scenario.NODE, Failing(1, 5), Effect.OUT, 0), (Scenario.DRAIN, Failing(1, 1.25), Effect.OK, 1)],
+)
+def test_a_cell_shows_the_failures_of_a_journey_although_all_probes_succeed(
+    scenario: Scenario, outage: Failing, effect: Effect, failed: int
+) -> None:
+    web = service(WEB, cell(scenario, allowed_s=8), replicas=2)
+    run = Rehearsal(application(web), scenario).run(lambda fault: trial(fault, requests(WEB), journey(outage)))
+    measured = worst_measurement(web.row, web.row.cells[0], run.findings.experiments)
+    assert measured is not None
+    assert (measured.impact.effect, measured.impact.failed) == (effect, failed)

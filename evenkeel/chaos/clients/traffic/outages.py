@@ -11,12 +11,13 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
+from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.model import Experiment, Latency, Target, Verdict
 from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD, Outage, compute_outage, is_relapse
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
 
-KIND = "traffic"
+KIND = TRAFFIC_KIND
 MIN_REQUESTS = 3  # of one name during the fault
 MORE_REQUESTS_HINT = "add users, or list it under traffic.observe_only in the policy"
 
