@@ -9,6 +9,7 @@ import msgspec
 from evenkeel.audit.opening import Input
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import Profile
+from evenkeel.base.profile.addresses import services_in
 from evenkeel.base.result.model import Part
 from evenkeel.report.writer import Header
 
@@ -38,6 +39,7 @@ def profile_header(profile: Profile) -> dict[str, Any]:
     values["prometheus"] = msgspec.to_builtins(profile.prometheus.redacted())
     values["grafana"] = msgspec.to_builtins(profile.grafana.redacted())
     values["traffic"]["host"] = redact.address(profile.traffic.host)
+    values["addresses"] = {name: ", ".join(services_in(text)) for name, text in profile.addresses.items()}
     probes = {service: [probe.redacted() for probe in definitions] for service, definitions in profile.probes.items()}
     values["probes"] = msgspec.to_builtins(probes)
     return {"name": profile.name, "policy": profile.source.file, "values": values}

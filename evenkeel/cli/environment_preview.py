@@ -16,7 +16,9 @@ from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.addresses import routes
+from evenkeel.chaos.clients.functions import journeys
 from evenkeel.chaos.clients.probes import user_probes
+from evenkeel.chaos.clients.traffic import objectives
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.load import own_service, surge
@@ -44,8 +46,9 @@ from evenkeel.sources.declared.installation import Installation
 
 SOME_NODE = "(chosen in the run)"
 FROM_MANIFESTS = (
-    "This plan is from the manifests. The run adds the calls that it observes, and repeats a fault that shows a "
-    "weakness. Creating the cluster, installing, and pods that start slowly take further time."
+    "This plan is from the manifests. The run adds faults on the calls that it observes and on their prerequisites, "
+    "and repeats a fault that shows a weakness. "
+    "Creating the cluster, installing, and pods that start slowly take further time."
 )
 
 
@@ -83,7 +86,7 @@ class Preview:
             lines.append(f"The policy needs the address of {join_truncated(absent)}, which is in no manifest.")
         if self.size.untestable and not self.only_suites:
             untestable = ", ".join(scenario.label for scenario in self.size.untestable)
-            lines.append(f"The run can't pass, because its cluster is too small for these scenarios: {untestable}.")
+            lines.append(f"These scenarios will be `unknown`, because the cluster is too small: {untestable}.")
         return lines
 
     def show(self, scope: Scope, seconds: float) -> int:
@@ -153,9 +156,12 @@ class Preview:
         for name, _, port in (reference.partition(":") for reference in profile.addressed_services):
             if name in self._services and self._services[name].spec.ports:
                 routes.select_port(self._services[name], port)
-        for file in (*(journey.partition("::")[0] for journey in profile.journeys), self._locustfile):
-            if file and not Path(file).exists():
-                raise ValueError(f"there is no journey or locustfile {file}; correct its path")
+        for objective in profile.objectives:
+            objectives.check_query(objective)
+        for reference in profile.journeys:
+            journeys.check_without_importing(reference)
+        if self._locustfile and not Path(self._locustfile).exists():
+            raise ValueError(f"there is no locustfile {self._locustfile}; correct its path")
 
     def _requested_memory_bytes(self) -> int:
         return sum(
@@ -188,6 +194,8 @@ class Preview:
         clients = [Path(client).name for client in (*self._profile.journeys, self._locustfile) if client]
         if clients:
             yield f"Every fault is also measured with {join_truncated(clients)}."
+        if names := [objective.name for objective in self._profile.objectives]:
+            yield f"Prometheus judges these objectives: {join_truncated(names)}."
         if self.suites:
             yield f"After the faults, your tests in {join_truncated(list(map(str, self.suites)))} run."
 

@@ -126,7 +126,9 @@ RunDir = Annotated[Path | None, suite_option("run_dir")]
 Output = Annotated[str, output_option("text", "json")]
 Suites = Annotated[
     list[Path] | None,
-    typer.Option("--suites", metavar="DIR", exists=True, help="Directory with custom controls; may be repeated."),
+    typer.Option(
+        "--suites", metavar="DIR", exists=True, help="Directory with your controls or tests; may be repeated."
+    ),
 ]
 Scenarios = Annotated[
     list[str] | None,

@@ -36,7 +36,7 @@ REPAIR_NOTE = (
 )
 CAVEATS = {
     Caveat.FAILED_WHILE_SLOW: "Requests failed while a dependency was slow: {}. That does not fail the run.",
-    Caveat.OTHER_SERVICES: "Another Service of the same pods got no request: {}. Add one under `probes` in the policy.",
+    Caveat.OTHER_SERVICES: "Another Service of the pods of {} got no request. Add one under `probes` in the policy.",
     Caveat.OTHER_PORTS: "Not every port got a request: {}. Add one with `port` under `probes` in the policy.",
     Caveat.PROBE_NOT_AWAITED: "A silence ended before a liveness or readiness probe could have failed: {}.",
     Caveat.SHARED_PORT: "External addresses with one port may be one host, so they were disturbed together: {}.",

@@ -78,7 +78,7 @@ _WEAKNESSES = {
     ),
     WeaknessKind.LIMIT_EXCEEDED: (
         "Outage over the limit: requests fail for longer than the policy allows when {service} is disrupted.",
-        "Add a replica of it or shorten its start, or give the service that fails a tier that allows this.",
+        "Add a replica if it can share its data, shorten its start, or give the failing service a laxer tier.",
     ),
 }
 

@@ -14,10 +14,13 @@ import msgspec
 import pytest
 import yaml
 
-from evenkeel.base.profile import load
+from evenkeel.audit.header import profile_header
+from evenkeel.base.profile import ProfileError, from_dict, load
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.verdict import decide
+from evenkeel.chaos.clients.functions.journeys import JourneyError
+from evenkeel.chaos.clients.traffic.objectives import ObjectiveError
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.installer import admit_clients
 from evenkeel.chaos.prove.scope import Scope
@@ -147,3 +150,27 @@ def test_exemptions_isolate_no_further_pod_and_admit_none_of_the_application(
     assert (ingress["podSelector"], ingress["policyTypes"]) == ({"matchLabels": {"app": "db"}}, ["Ingress"])
     assert pods["podSelector"] == egress["podSelector"] == {"matchLabels": {"app.kubernetes.io/managed-by": "evenkeel"}}
     assert hosts == [{"ipBlock": {"cidr": f"192.0.2.{number}/32"}} for number in admitted]
+
+
+@pytest.mark.parametrize(
+    ("keys", "error"),
+    [
+        ({"journeys": [f"{__file__}::{'absent'.upper()}"], "addresses": {"URL": "a/web"}}, JourneyError),
+        ({"objectives": [{"name": "up", "query": "sum(up", "min": 1}]}, ObjectiveError),
+    ],
+)
+def test_a_mistake_in_the_policy_is_found_without_a_cluster(
+    tmp_path: Path, keys: dict[str, Any], error: type[Exception]
+) -> None:
+    installation = plan(tmp_path, "{files: a.yaml}", {"a.yaml": ROBUST})
+    with pytest.raises(error):
+        Preview(Settings(), installation, from_dict(keys), Size(), ()).check(verbose=False)
+
+
+def test_a_password_in_an_address_is_in_no_report_and_no_error(tmp_path: Path) -> None:
+    (policy := tmp_path / "policy.yaml").write_text("addresses: {DB: 'shop:hunter2@tcp({shop/db})'}")
+    assert "hunter2" not in str(profile_header(load(policy=policy)))
+    policy.write_text("addresses: {DB: 'shop:hunter2@tcp(db)'}")
+    with pytest.raises(ProfileError) as refusal:
+        load(policy=policy)
+    assert "hunter2" not in str(refusal.value)

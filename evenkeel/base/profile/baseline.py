@@ -147,7 +147,7 @@ class Debt:
         """Return whether one entry accepts a weakness with all of its outages."""
         key = weakness.kind.value, stable_name(weakness.workload), weakness.dependency
         return any(
-            not limits or all(seconds <= limits.get(name, 0) for name, seconds in weakness.outages.items())
+            not limits or all(weakness.outage_s(name) <= limits.get(name, 0) for name in weakness.outages)
             for limits in (entry.max_outage_s for entry in self._entries if entry.key == key)
         )
 

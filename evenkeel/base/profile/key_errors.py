@@ -10,13 +10,14 @@ import msgspec
 from evenkeel.base.profile.section import Section
 from evenkeel.base.wording import did_you_mean
 
-_MAY_HOLD_SECRETS = ("prometheus", "grafana", "traffic", "probes", "environments")
+_MAY_HOLD_SECRETS = ("prometheus", "grafana", "traffic", "probes", "environments", "addresses")
 _EXPECTED = {
     "report_only": "expected the sources of an environment; to only report one, declare it with `gate: false`",
     "expires": "expected a date, such as 2027-03-31",
     "max_outage": "expected a duration, such as 30s or 2m",
     "probes": "expected a list for each NAMESPACE/SERVICE",
 }
+_EXPECTED_ADDRESS = "expected NAMESPACE/SERVICE[:PORT], or a text that has it in braces"
 
 
 class InvalidKey(NamedTuple):
@@ -66,5 +67,6 @@ def _join(key: str, name: object) -> str:
 def _describe(error: msgspec.ValidationError, key: str, value: Any) -> str:
     message = str(error).replace("`", "").partition(" - at ")[0].partition(", got ")[0]
     message = _EXPECTED.get(key.rpartition(".")[2], message[0].lower() + message[1:])
+    message = _EXPECTED_ADDRESS if key.startswith("addresses.") else message
     is_quotable = key.partition(".")[0] not in _MAY_HOLD_SECRETS and not isinstance(value, dict | list)
     return f"{key}: {message}".removeprefix(": ") + (f", got {value!r}" if is_quotable else "")

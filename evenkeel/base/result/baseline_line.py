@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from datetime import date
-from math import ceil
+from math import ceil, inf
 
 import yaml
 
@@ -21,10 +21,11 @@ def baseline_line(weakness: Weakness, expires: date, environment: str = "") -> s
     optional = {
         "field": weakness.dependency,
         "max_outage_s": {
-            name: ceil(DEFAULT_TOLERANCE * each + OUTAGE_JITTER_S) for name, each in weakness.outages.items()
+            name: inf if seconds is None else ceil(DEFAULT_TOLERANCE * seconds + OUTAGE_JITTER_S)
+            for name, seconds in weakness.outages.items()
         },
         "environment": environment,
     }
     given = {key: value for key, value in optional.items() if value}
     line = {"control": weakness.kind.value, "object": weakness.workload, **given, "expires": expires}
-    return f"  - {yaml.safe_dump(line, default_flow_style=True, sort_keys=False, width=float('inf')).strip()}"
+    return f"  - {yaml.safe_dump(line, default_flow_style=True, sort_keys=False, width=inf).strip()}"

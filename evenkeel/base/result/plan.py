@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from enum import StrEnum
+from math import inf
 from typing import Annotated
 
 from msgspec import Meta, Struct
@@ -106,7 +107,15 @@ class Weakness(Struct, frozen=True, omit_defaults=True):
     accepted_by: Annotated[str, Meta(description="a waiver or the baseline, if one accepts it")] = ""
     test_file: Annotated[str, Meta(description="the path of its test, relative to run.json")] = ""
     test: Annotated[str, Meta(description="the content of that file, which fails until the weakness is fixed")] = ""
-    outages: Annotated[dict[str, float], Meta(description="for `limit-exceeded`, the seconds in each scenario")] = {}
+    outages: Annotated[
+        dict[str, float | None],
+        Meta(description="for `limit-exceeded`, the seconds in each scenario; null: it did not end"),
+    ] = {}
+
+    def outage_s(self, scenario: str) -> float:
+        """Return the length of its outage in a scenario: 0 without one, and infinite if that did not end by itself."""
+        seconds = self.outages.get(scenario, 0.0)
+        return inf if seconds is None else seconds
 
     @property
     def key(self) -> tuple[WeaknessKind, str, str]:

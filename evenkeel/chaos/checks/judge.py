@@ -81,7 +81,7 @@ def _without_limits(history: History, policy: Profile, shown: Sequence[Target]) 
     if history.objectives:
         checks += objectives.checks(policy.objectives, history.objectives)
     elif policy.objectives and history.record.injected:
-        message = "the policy's objectives apply only where its limits do; in a test, pass probes=True"
+        message = "the policy's objectives apply only where its limits do; pass probes=True to `chaos.fault`"
         checks.append(Check(name=objectives.CHECK_NAME, verdict=NOT_APPLICABLE, message=message, affects_verdict=False))
     return replace(
         history.experiment,

@@ -24,6 +24,7 @@ from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
 from evenkeel.chaos.history.calls import CallHistory
 from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.prove import durations
+from evenkeel.chaos.prove.limits import journey_limit_s
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.trial import STEADY_S, Sighting, Trial
 from evenkeel.chaos.result import Check, Result, Target, Verdict
@@ -144,12 +145,13 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
         start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
     )
     kind = CALLER_KIND if trial.fault.kind is Stage.RESTARTED else "app"
+    journey_s = max(journey_limit_s(application, trial.fault, target) for target in trial.fault.targets)
     results = []
     for each in trial.requests:
         is_shown = each.is_stateless or each.is_users or trial.failures(each)
         if not is_shown or not (each.is_users or each.service in application.affected(trial.fault)):
             continue
-        limit_s = application.limit_s(each.service, trial.fault.kind)
+        limit_s = journey_s if each.journey and journey_s < inf else application.limit_s(each.service, trial.fault.kind)
         sent = each.history.between(trial.injected - 2 * STEADY_S, inf)
         calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], each.target)
         until = min(each.history.end, *each.history.in_flight, inf)

@@ -195,7 +195,8 @@ class Findings:
             if known := self._known(sighting.weakness):
                 known.experiments.extend(sighting.weakness.experiments)
                 for scenario, seconds in sighting.weakness.outages.items():
-                    known.outages[scenario] = max(seconds, known.outages.get(scenario, 0.0))
+                    if sighting.weakness.outage_s(scenario) >= known.outage_s(scenario):
+                        known.outages[scenario] = seconds
             elif (sighting.is_predicted or sighting.is_repeated) and not sighting.rivals:
                 self._confirm(application, sighting)
             elif sighting.weakness.accepted_by:

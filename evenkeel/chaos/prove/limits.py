@@ -11,8 +11,9 @@ from evenkeel.base.result.baseline_line import OUTAGE_JITTER_S
 from evenkeel.base.result.matrix import Cell, Scenario
 from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
 from evenkeel.chaos.clients.outages import compute_outage
+from evenkeel.chaos.clients.traffic.outages import is_failing
 from evenkeel.chaos.prove.comparison import CellOutcome
-from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.trial import Sighting, Trial
 
 
@@ -31,7 +32,9 @@ def exceeded(
         limit_s = outcome.cell.allowed_s or 0.0
         assert outcome.measurement is not None
         impact, condition = outcome.measurement.impact, outcome.cell.scenario.traits.condition
-        evidence = f"{impact.share:.0%} of its requests fail for {impact.seconds:.1f} s if {condition}"
+        evidence = (
+            f"{impact.share:.0%} of its requests fail for {_length(impact.seconds, impact.cut_short)} if {condition}"
+        )
         evidence += f"; the limit is {limit_s:g} s"
         is_predicted = outcome.measurement.estimate.exceeds_limit
         seconds = None if impact.cut_short else impact.seconds
@@ -43,7 +46,7 @@ def exceeded(
             if blamed != name and blamed in explained:
                 continue  # they call each other
             text = evidence if blamed == name else f"through {name}, {evidence}"
-            weakness = _weakness(application, blamed, text, {outcome.subject.column: impact.seconds})
+            weakness = _weakness(application, blamed, text, {outcome.subject.column: seconds})
             yield Sighting(
                 weakness=replace(weakness, accepted_by="the baseline" if blamed == name and is_known else ""),
                 subject=outcome.subject if fault.hits_nodes else fault.subject_for(target, target),
@@ -55,30 +58,45 @@ def exceeded(
 
 
 def _of_journeys(application: Application, trial: Trial, scenario: Scenario, explained: set[str]) -> Iterator[Sighting]:
-    """A journey has no tier. It may be out for as long as any service that the target disturbs."""
     fault = trial.fault
     for requests in (each for each in trial.requests if each.journey and trial.failures(each)):
         outage = compute_outage(trial.calls(requests))
-        outage_s = outage.proven_s
+        cut_short = fault.hits_nodes and is_failing(trial.calls(requests), trial.lifted, 0)
+        seconds = None if cut_short else outage.proven_s
         for target in fault.targets:
-            tested = [subject.service for subject in fault.subjects] if fault.hits_nodes else [target]
-            if not explained.isdisjoint(affected := application.affected(fault, target).union(tested)):
+            tested = _tested(fault, target)
+            if not explained.isdisjoint(application.affected(fault, target).union(tested)):
                 continue
             blamed, *_ = application.origins(fault, target) or tested
-            cells = [application.cell(Subject(name, scenario)) for name in affected]
-            limits = [inf if cell.allowed_s is None else cell.allowed_s for cell in cells if cell]
-            limit_s = max(limits, default=inf)
+            limit_s = journey_limit_s(application, fault, target)
             if outage.exceeds(limit_s):
-                evidence = f"{requests.name} fails for {outage_s:.1f} s if {scenario.traits.condition}"
+                evidence = (
+                    f"{requests.name} fails for {_length(outage.proven_s, cut_short)} if {scenario.traits.condition}"
+                )
                 yield Sighting(
                     weakness=_weakness(
-                        application, blamed, f"{evidence}; the limit is {limit_s:g} s", {scenario.label: outage_s}
+                        application, blamed, f"{evidence}; the limit is {limit_s:g} s", {scenario.label: seconds}
                     ),
                     subject=fault.subject_for(target, blamed),
                     requests=requests,
                     rivals=application.suspects(fault, "") - {target},
                     limit_s=limit_s,
                 )
+
+
+def journey_limit_s(application: Application, fault: PlannedFault, target: str) -> float:
+    """Return for how long a journey, which has no tier, may be out: as long as any service that the target disturbs."""
+    affected = application.affected(fault, target).union(_tested(fault, target)) if fault.scenario else ()
+    cells = [application.cell(Subject(name, fault.scenario)) for name in affected]
+    return max((inf if cell.allowed_s is None else cell.allowed_s for cell in cells if cell), default=inf)
+
+
+def _tested(fault: PlannedFault, target: str) -> list[str]:
+    return [subject.service for subject in fault.subjects] if fault.hits_nodes else [target]
+
+
+def _length(seconds: float, cut_short: bool) -> str:
+    return f"at least {seconds:.1f} s, without an end in sight," if cut_short else f"{seconds:.1f} s"
 
 
 def is_accepted_doubt(application: Application, outcome: CellOutcome) -> bool:
@@ -94,6 +112,6 @@ def _is_in_baseline(application: Application, service: str, cell: Cell) -> bool:
     return application.acceptance.debt.for_cell(service, lower_bound) is not None
 
 
-def _weakness(application: Application, service: str, evidence: str, seconds: dict[str, float]) -> Weakness:
+def _weakness(application: Application, service: str, evidence: str, seconds: dict[str, float | None]) -> Weakness:
     workload = application.services[service].row.workloads[0]
     return Weakness(WeaknessKind.LIMIT_EXCEEDED, service, "", evidence, workload, outages=seconds)

@@ -121,7 +121,7 @@ class Traffic:
         for reference in self._profile.journeys:
             require_address(reference)
         users = locustfile.configured(self._settings, self._profile)
-        if users is not None and users.service and not self._settings.locust_host:
+        if users is not None and users.service:
             started = time.monotonic()
             with self.with_locust():
                 if not forwarder.was_used_since(started):

@@ -9,6 +9,7 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.chaos.clients.probes import placements
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.nodes import eviction
 from evenkeel.chaos.faults.nodes.node_drain import NodeDrain
@@ -184,6 +185,10 @@ def test_drain_is_allowed_when_the_pdb_allows_a_disruption() -> None:
 def test_drain_is_refused_for_a_pod_without_a_controller() -> None:
     [refusal] = NodeDrain().disruption.refusals(fake_context(FakeRest(pod("a", None))), WORKER)
     assert "Pod shop/a: belongs to no controller" in str(refusal)
+
+
+def test_a_probe_pod_does_not_prevent_a_drain() -> None:
+    assert not NodeDrain().disruption.refusals(fake_context(FakeRest(pod("a", None, labels=placements.LABELS))), WORKER)
 
 
 def test_drain_is_refused_when_a_pdb_allows_no_disruption() -> None:

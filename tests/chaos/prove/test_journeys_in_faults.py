@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import dataclasses
+from datetime import date
+from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.profile import baseline
+from evenkeel.base.profile.acceptance import Acceptance, baseline_line
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.measurement import worst_measurement
+from evenkeel.base.result.plan import Weakness
 from evenkeel.chaos.history.path_gaps import PathGaps
 from evenkeel.chaos.prove.trial import Requests
 from tests.chaos.prove.applications import application, cell, service
@@ -69,3 +74,16 @@ def test_a_cell_shows_the_failures_of_a_journey_although_all_probes_succeed(
     measured = worst_measurement(web.row, web.row.cells[0], run.findings.experiments)
     assert measured is not None
     assert (measured.impact.effect, measured.impact.failed) == (effect, failed)
+
+
+def test_no_finite_entry_of_the_baseline_accepts_an_outage_that_only_the_rollback_ended(tmp_path: Path) -> None:
+    shop = application(service(WEB, cell(Scenario.NODE, allowed_s=8)))
+    run = Rehearsal(shop, Scenario.NODE).run(lambda fault: trial(fault, requests(WEB), journey(Failing(1, 22))))
+    [endless] = run.findings.weaknesses
+
+    def accepts(recorded: Weakness) -> bool:
+        (file := tmp_path / "baseline.yaml").write_text(f"findings:\n{baseline_line(recorded, date.max)}")
+        acceptance = Acceptance(recorded=baseline.read(file))
+        return bool(acceptance.of_weakness(endless, {}))
+
+    assert (accepts(replace(endless, outages={"node": 600})), accepts(endless)) == (False, True)

@@ -6,6 +6,7 @@ import hashlib
 import importlib.util
 import inspect
 import math
+import re
 import sys
 import threading
 import time
@@ -25,7 +26,7 @@ from evenkeel.chaos.clients.functions.schedule import Schedule, error_of
 from evenkeel.chaos.clients.functions.settling import Check, Settlement
 from evenkeel.chaos.history.calls import CallHistory
 
-__all__ = ["Journey", "JourneyError", "Settlement", "require_address"]
+__all__ = ["Journey", "JourneyError", "Settlement", "check_without_importing", "require_address"]
 
 
 class JourneyError(ValueError):
@@ -95,12 +96,7 @@ class Journey:
                 self._pytest.stop()
 
     def _load(self) -> Callable[[], object]:
-        file, _, name = self.reference.partition("::")
-        path = Path(file).absolute()
-        if not name:
-            raise JourneyError(self.reference, "name a function or a test, as in journeys.py::checkout")
-        if not path.is_file():
-            raise JourneyError(self.reference, "there is no such file; correct its path")
+        path, name = _file_of(self.reference), self.reference.partition("::")[2]
         if not self.name.startswith("test"):
             return _function_in(path, name, self.reference)
         self._pytest = PytestProcess(f"{path}::{name}", self.schedule.timeout_s)
@@ -119,6 +115,23 @@ class Journey:
         with self._lock:
             self._checks.append((attempt.ended, attempt.value))
         return ""
+
+
+def check_without_importing(reference: str) -> None:
+    """Raise `JourneyError` if the file is missing, or can't have the journey because its name does not occur there."""
+    source, name = _file_of(reference).read_text(errors="replace"), _last_part(reference).partition("[")[0]
+    may_be_inherited = "import *" in source or reference.count("::") > 1
+    if not (may_be_inherited or name in re.findall(r"\w+", source)):
+        raise JourneyError(reference, f"the file has no function {name}; correct the name")
+
+
+def _file_of(reference: str) -> Path:
+    file, _, name = reference.partition("::")
+    if not name:
+        raise JourneyError(reference, "name a function or a test, as in journeys.py::checkout")
+    if not Path(file).is_file():
+        raise JourneyError(reference, "there is no such file; correct its path")
+    return Path(file).absolute()
 
 
 def require_address(reference: str) -> None:

@@ -71,9 +71,8 @@ class Objectives:
     def check(self) -> None:
         """Send each query once. Raises `ObjectiveError` if it is invalid, or none of its metrics exists."""
         for objective in self._objectives:
+            check_query(objective)
             try:
-                if promql.is_comparison(objective.query):
-                    raise ValueError("a comparison returns nothing if it is false; give the value, with `max` or `min`")
                 if not self._prometheus.instant(objective.query):
                     self._require_series(objective)
             except (ValueError, PrometheusError) as error:
@@ -176,6 +175,15 @@ class ObjectivesOnKind(Objectives):
             problem = "no series on kind matches its query; check its labels, and that its metrics are scraped"
             reading = Reading(reading.series, reading.step_count, problem)
         return msgspec.structs.replace(reading, is_required=False)
+
+
+def check_query(objective: Objective) -> None:
+    """Raise `ObjectiveError` unless the query is PromQL that computes a value. This needs no Prometheus."""
+    try:
+        if promql.is_comparison(objective.query):
+            raise ValueError("a comparison returns nothing if it is false; give the value, with `max` or `min`")
+    except ValueError as error:
+        raise ObjectiveError(objective, error) from error
 
 
 def configured(settings: Settings, profile: Profile, cluster: Cluster) -> Objectives | None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from evenkeel.chaos.clients.probes import placements
 from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, replacements
@@ -22,6 +23,7 @@ from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import Permission, Refusal
 from evenkeel.chaos.safety.rollback import Rollback, rollback
+from evenkeel.kube.selectors import matches_map
 
 DRAIN_TIMEOUT_S = 180.0
 BLOCKED_TARGET = "blocked"
@@ -40,7 +42,8 @@ def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusa
         observed = "no PodDisruptionBudget would block its drain"
         refusals = [] if refusals else [Refusal(f"Node {victim.node}", observed, "see `kubectl get pdb -A`")]
     advice = "an eviction would delete it permanently: move it or delete it by hand"
-    unmanaged = [pod for pod in pods if pod.controller is None]
+    # Probe pods and the relay hold nothing, and a plan moves them before its drain.
+    unmanaged = [pod for pod in pods if pod.controller is None and not matches_map(placements.LABELS, pod.labels)]
     return [
         *refusals,
         *(Refusal(f"Pod {pod.namespace}/{pod.name}", "belongs to no controller", advice) for pod in unmanaged),
