@@ -19,6 +19,7 @@ from evenkeel.base.profile import ProfileError, from_dict, load
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.verdict import decide
+from evenkeel.chaos.clients.functions.caller import describe
 from evenkeel.chaos.clients.functions.journeys import JourneyError
 from evenkeel.chaos.clients.traffic.objectives import ObjectiveError
 from evenkeel.chaos.context.settings import Settings
@@ -174,3 +175,4 @@ def test_a_password_in_an_address_is_in_no_report_and_no_error(tmp_path: Path) -
     with pytest.raises(ProfileError) as refusal:
         load(policy=policy)
     assert "hunter2" not in str(refusal.value)
+    assert "hunter2" not in describe(OSError("can't reach shop:hunter2@tcp(127.0.0.1:1), nor Uid=shop;Pwd=hunter2"))

@@ -6,8 +6,6 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.impact import MIN_FAILED_REQUESTS, NEGLIGIBLE_OUTAGE_S
 from evenkeel.chaos.checks.history import History
-from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
-from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target, parse_timestamp
 
 CHECK_NAME = "early-eviction"
@@ -24,11 +22,11 @@ def allow_for(history: History, target: Target) -> Target:
     """Return the target with its outage as a lower bound, if the early replacements may have ended that."""
     if not history.times.skipped_s or target.kind.startswith("api-"):
         return target
-    evicted, replaced = map(history.clock.to_unix_time, (history.times.evicted_early, _replaced_at(history)))
+    evicted, lifted = map(history.clock.to_unix_time, (history.times.evicted_early, history.times.rollback_started))
     windows = [
         window
         for window in target.outage_windows
-        if evicted < parse_timestamp(window.end) and parse_timestamp(window.start) < replaced
+        if evicted < parse_timestamp(window.end) and parse_timestamp(window.start) < lifted
     ]
     if sum(window.failed for window in windows) < MIN_FAILED_REQUESTS:
         return target
@@ -38,10 +36,3 @@ def allow_for(history: History, target: Target) -> Target:
         reason = f"it failed after an early eviction, and might have for {history.times.skipped_s:.0f} s more"
         target = replace(target, verdict=UNKNOWN, reason=reason)
     return replace(target, cut_short=True)
-
-
-def _replaced_at(history: History) -> float:
-    """Return when the failed pods were replaced, or else the fault ended. No later outage has waited for that."""
-    steps = history.cluster.steps if len(history.applications) == 1 else ()  # they follow only the first
-    restored = [step.at or NEVER for step in steps if step.event == REPLICAS_RESTORED_EVENT]
-    return min(max(restored, default=NEVER), history.times.rollback_started)

@@ -117,6 +117,8 @@ def _relay_gaps(trial: Trial, relevant: Sequence[Requests], limit_s: float | Non
 
 def _worst_case_s(trial: Trial, requests: Requests) -> float:
     """Return the longest outage that a client would have had if all of its unmeasured calls had failed."""
+    if any(start <= trial.lifted <= end for start, end in trial.unmeasured(requests)):
+        return inf  # only the rollback may have ended it
     missed = (Call(requests.name, at, 0.0, "unmeasured") for period in trial.unmeasured(requests) for at in period)
     outage = compute_outage(CallHistory.of([*trial.calls(requests), *missed]).calls)
     return max(outage.longest, outage.proven_s)

@@ -388,7 +388,7 @@ def _attributed(target: Target, trial: Trial, sightings: Collection[Sighting]) -
         (seen.requests.name, seen.requests.service or seen.weakness.service) for seen in sightings if seen.requests
     ]
     own = {service for name, service in called if name == target.name}
-    candidates = own or {subject.service for subject in trial.fault.subjects}
+    candidates = own or {subject.service for subject in trial.fault.subjects if target.verdict in (PASS, FAIL)}
     if target.kind == outages.KIND and len(candidates) == 1:
         target = replace(target, service=min(candidates))
     fails_with_others = target.failed > 0 and any(service == target.service for _, service in called)

@@ -61,7 +61,7 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
     fault = trial.fault
     for requests in (each for each in trial.requests if each.journey and trial.failures(each)):
         outage = compute_outage(trial.calls(requests))
-        cut_short = fault.hits_nodes and is_failing(trial.calls(requests), trial.lifted, 0)
+        cut_short = requests.is_failing or (fault.hits_nodes and is_failing(trial.calls(requests), trial.lifted, 0))
         seconds = None if cut_short else outage.proven_s
         for target in fault.targets:
             tested = _tested(fault, target)

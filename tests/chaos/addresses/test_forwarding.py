@@ -149,12 +149,14 @@ def test_a_refusal_by_the_service_is_not_the_fault_of_the_path() -> None:
     assert not forwarder.gaps().cuts
 
 
-def test_a_refusal_that_arrives_before_a_silent_client_leaves_is_not_lost() -> None:
+@pytest.mark.parametrize("data", [b"", b"event"])
+def test_a_refusal_that_arrives_before_a_silent_client_leaves_is_not_lost(data: bytes) -> None:
     address = address_of(NOBODY)
 
     def is_noticed() -> bool:
-        with connect(address):
+        with suppress(ConnectionError), connect(address) as connection:
             time.sleep(link.AT_ONCE_S / 2)
+            connection.sendall(data)
         return bool(forwarder.gaps().unseen_failures)
 
     assert wait_until(is_noticed, PATIENCE_S)

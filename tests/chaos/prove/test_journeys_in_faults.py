@@ -52,6 +52,7 @@ def test_a_journey_has_the_limit_of_the_cell(scenario: Scenario, outage: Failing
         (Scenario.NODE, requests(WEB), (35, 41), 5),
         (Scenario.CONTROL_PLANE, health_checks(WEB), (1, 3), 0),
         (Scenario.CONTROL_PLANE, health_checks(WEB), (1, 12), 5),
+        (Scenario.CONTROL_PLANE, health_checks(WEB), (17, 21), 5),
         (Scenario.POD, health_checks(WEB), (1, 3), 5),
         (Scenario.POD, requests(WEB), (1, 12), 5),
     ],
@@ -82,7 +83,7 @@ def test_no_finite_entry_of_the_baseline_accepts_an_outage_that_only_the_rollbac
     [endless] = run.findings.weaknesses
 
     def accepts(recorded: Weakness) -> bool:
-        (file := tmp_path / "baseline.yaml").write_text(f"findings:\n{baseline_line(recorded, date.max)}")
+        (file := tmp_path / "baseline.yaml").write_text(f"version: 1\nfindings:\n{baseline_line(recorded, date.max)}")
         acceptance = Acceptance(recorded=baseline.read(file))
         return bool(acceptance.of_weakness(endless, {}))
 

@@ -17,7 +17,7 @@ from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove.eviction_wait import UNREACHABLE, EvictionWait
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Target, Verdict
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from tests.chaos.replay.record import unpack
@@ -80,12 +80,3 @@ def test_an_outage_that_the_early_eviction_may_have_ended_is_unknown(
     target = next(target for target in judge(history, history.policy).measured.targets if target.kind == "app")
     target = replace(target, outage_windows=[Window(start=start, end=end, duration_s=3, failed=60)])
     assert allow_for(history, target).verdict is verdict
-
-
-def test_failures_that_begin_after_the_replacement_have_not_waited_for_it(tmp_path: Path) -> None:
-    history = evicted_early(tmp_path, 1)
-    [ready] = [step.at or inf for step in history.cluster.steps if step.event == "replacement-ready"]
-    history = replace(history, times=replace(history.times, rollback_started=ready + 10))
-    start, end = (history.clock.format_timestamp(ready + seconds) for seconds in (0.1, 3.1))
-    window = Window(start=start, end=end, duration_s=3, failed=60)
-    assert allow_for(history, Target(name="web", verdict=PASS, budget_s=75, outage_windows=[window])).verdict is PASS

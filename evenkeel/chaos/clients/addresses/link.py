@@ -136,7 +136,8 @@ class Connection(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         if self._link is None:
-            self.reset()
+            if self._is_cut:  # otherwise it was refused, and its reset is due
+                self.reset()
             return
         self._has_sent = True
         for start in range(0, len(data), MAX_PAYLOAD):
