@@ -112,7 +112,7 @@ def _hide_oci_index(archive: str) -> None:
     with Path(archive).open("r+b") as file, tarfile.open(fileobj=file) as tar:
         if marker := next((member for member in tar if member.name == "oci-layout"), None):
             marker.name = "unused"
-            file.seek(marker.offset)
+            file.seek(marker.offset_data - tarfile.BLOCKSIZE)  # after any extended header
             file.write(marker.tobuf(tarfile.USTAR_FORMAT))
 
 
