@@ -89,7 +89,8 @@ def execute(request: Request) -> int:
     """Test the environment, and return the exit code. Invalid input ends the command before a cluster is created."""
     if request.values["locust_host"] or request.values["app_url"]:  # its responses would pass every fault
         exit_with_error(
-            "no URL of --locust-host or --app-url leads to a new cluster; use `traffic.service` or `probes`"
+            "--locust-host and --app-url can't reach the cluster that --environment creates; "
+            "name the Service under `traffic.service` or `probes` in the policy"
         )
     with exit_on_error(OSError, LimitError, SourceError, SelectionError, ProfileError):
         policy = profiles.load(on_kind.KIND, policy_file.find_for_cluster(request.values["policy"]))

@@ -101,7 +101,7 @@ def _ended_by_rollback(trial: Trial) -> list[str]:
 def _relay_gaps(trial: Trial, relevant: Sequence[Requests], limit_s: float | None) -> Iterator[str]:
     """Yield the user's clients that have missed too much. Real requests from within the cluster bridge a short gap.
 
-    A power cut is judged only by the length of its outage, so there a gap that can't exceed `limit_s` needs none.
+    In a power cut, a short gap is also accepted if the outage would be within `limit_s` even had all its calls failed.
     """
     cuts_power = trial.fault.cuts_power
     longest_s = MAX_UNMEASURED_IN_POWER_CUT_S if cuts_power else MAX_UNMEASURED_S

@@ -60,7 +60,7 @@ class Service(Object):
         return [address for address in cluster_ips if address not in ("", "None")]
 
     def tcp_ports(self, name_or_number: str | int | None = None) -> list[ServicePort]:
-        """Return the TCP port with that name or number as a list, or without either, all TCP ports."""
+        """Return the Service's TCP ports. If a name or number is given, return only the port that has it."""
         ports = (port for port in self.spec.ports or () if port.protocol == "TCP")
         return [port for port in ports if not name_or_number or str(name_or_number) in (str(port.port), port.name)]
 

@@ -219,7 +219,7 @@ def _may_be_warming_up(call: Sample) -> bool:
 
 
 def at_half_rate(target: Target) -> Target:
-    """Return the request for one of two clients that share its rate, as far as that can hide no outage."""
+    """Return the request with twice its interval. The interval does not grow beyond `MAX_INTERVAL_S`."""
     return replace(target, interval_s=max(target.interval_s, min(2 * target.interval_s, MAX_INTERVAL_S)))
 
 
