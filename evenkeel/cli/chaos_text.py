@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.probe_summary import bare_reason, describe_probes
 from evenkeel.base.wording import printable
-from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.experiment.runner import Plan
 from evenkeel.chaos.faults import catalogue, experiment_file
 from evenkeel.chaos.result import Result, outage_text
@@ -36,7 +36,7 @@ def result_text(result: Result) -> str:
             f"  {target.verdict:8} {target.name:16} out {outage_text(target)}"
             f" ({limit}), {target.failed}/{target.requests} failed{slowest}"
         )
-        if target.kind == outages.KIND and target.reason:
+        if target.kind == TRAFFIC_KIND and target.reason:
             lines.append(f"  {'':8} {target.reason}")
         if target.kind == "app" and target.probe:
             lines.append(f"  {'':8} {target.probe}{'' if target.functional else ': reachability only'}")

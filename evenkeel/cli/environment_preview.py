@@ -162,6 +162,11 @@ class Preview:
             journeys.check_without_importing(reference)
         if self._locustfile and not Path(self._locustfile).exists():
             raise ValueError(f"there is no locustfile {self._locustfile}; correct its path")
+        if self._locustfile and not profile.traffic.service:  # the file's own host is a real system
+            raise ValueError(
+                f"the locustfile {self._locustfile} can't reach the cluster that --environment creates; "
+                "name its Service under `traffic.service` in the policy"
+            )
 
     def _requested_memory_bytes(self) -> int:
         return sum(

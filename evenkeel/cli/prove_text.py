@@ -7,12 +7,11 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from textwrap import shorten
 
-from evenkeel.base.result.measurement import LOAD_CHECK, Agreement, Measurement
+from evenkeel.base.result.measurement import LOAD_CHECK, TRAFFIC_KIND, Agreement, Measurement
 from evenkeel.base.result.model import Run
 from evenkeel.base.result.plan import PlanResult, Untested, WeaknessKind
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.coverage import Caveat
@@ -174,7 +173,7 @@ def traffic_section(results: Sequence[Result]) -> list[str]:
     by_name: dict[str, dict[int, Target]] = defaultdict(dict)
     for number, result in enumerate(results, 1):
         for target in result.targets:
-            if target.kind == outages.KIND:
+            if target.kind == TRAFFIC_KIND:
                 by_name[target.name][number] = target
     lines = ["", "Your requests, at their worst:"] if by_name else []
     for name, measured in sorted(by_name.items()):

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 import pytest
 
 from evenkeel.audit.expect import Expect
+from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.model import RECOVERY_CHECK, Experiment, Target, Verdict
 from evenkeel.chaos.checks.evaluation import check_subject, outage_subject
-from evenkeel.chaos.clients.traffic.outages import KIND
 from evenkeel.chaos.result import explain
 from evenkeel.testing.figure import Figure, Named, Reading, is_accepted, not_measured
 
@@ -163,7 +163,7 @@ class Outcome:
         The test fails if no such request succeeded during the fault.
         """
         __tracebackhide__ = True
-        targets = {target.name: target for target in self.experiment.targets if target.kind == KIND}
+        targets = {target.name: target for target in self.experiment.targets if target.kind == TRAFFIC_KIND}
         if name not in targets:
             pytest.fail(f"no request {name!r} was sent; the locustfile sent: {', '.join(targets) or 'nothing'}")
         target = targets[name]

@@ -267,3 +267,16 @@ def test_a_removed_target_must_come_back_only_if_its_pod_is_wanted(replicas: int
     up = [scraped(lambda _: 1, pod="web-a-kept"), scraped(lambda _: 1, pod="web-a-removed", until=105)]
     workload = ReadyPods(app=WEB, replicas=replicas, query="", series=(), counts_probes=True)
     assert recovered.targets(query_period(up), [workload]).verdict == verdict
+
+
+@pytest.mark.parametrize(("instance", "verdict"), [("10.0.0.1:80", "pass"), ("10.0.0.2:80", "fail")])
+def test_a_pod_that_was_scraped_twice_is_one_target(instance: str, verdict: str) -> None:
+    of_pod = scraped(lambda _: 1, job="web", instance="10.0.0.1:80", pod="web-a-1")
+    assert evaluate_targets(of_pod, scraped(lambda _: 1, job="web", instance=instance, until=105)).verdict == verdict
+
+
+def test_a_pod_that_is_scraped_twice_does_not_replace_a_lost_one() -> None:
+    kept = scraped(lambda _: 1, job="web", instance="10.0.0.1:80", pod="web-a-1")
+    lost = scraped(lambda at: int(at < 103), job="web", instance="10.0.0.2:80", pod="web-a-2")
+    again = scraped(lambda _: 1, job="web", instance="10.0.0.1:80", since=110)
+    assert evaluate_targets(kept, lost, again).verdict == "fail"

@@ -7,11 +7,12 @@ import itertools
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.base.result.model import Bucket
+from evenkeel.base.result.model import Bucket, Window
 from evenkeel.chaos.checks import starvation
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import run, runner
+from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict
 from evenkeel.kube.clusters.nodes.operations import NodeOperations
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
@@ -74,6 +75,18 @@ def test_the_overhead_of_the_cluster_is_not_other_work(overhead: float, other_sh
 def test_the_idle_time_around_a_fault_does_not_hide_its_overload(waited_s: dict[int, int]) -> None:
     readings = [replace(reading(at, cluster=1, other=0), waited_s=seconds) for at, seconds in waited_s.items()]
     assert starvation.cpu_wait_since(readings, 61) == 0.95
+
+
+@pytest.mark.parametrize(("outages", "cpu_wait"), [({10: 5, 110: 11}, 1.0), ({10: 11, 110: 11}, 0.75)])
+def test_a_late_overload_explains_only_a_late_outage(outages: dict[int, int], cpu_wait: float) -> None:
+    waited_s, clock = {0: 0, 100: 50, 200: 150}, Clock()
+    readings = [replace(reading(at, cluster=1, other=0), waited_s=seconds) for at, seconds in waited_s.items()]
+    windows = [
+        Window(start=clock.format_timestamp(at), end=clock.format_timestamp(at + seconds), duration_s=seconds)
+        for at, seconds in outages.items()
+    ]
+    writes = Target(name="api-write", verdict=FAIL, budget_s=10, outage_windows=windows)
+    assert starvation.cpu_wait_of_fault(readings, 1, [writes], clock) == cpu_wait
 
 
 def test_counter_reset_gives_no_measurement() -> None:

@@ -234,6 +234,7 @@ def run(root: Path, arguments: str, clusters: str = "") -> tuple[int, list[str]]
         (COMMAND, "evenkeel"),
         (f"{COMMAND} --suites=k8s", ""),
         (f"{COMMAND} --locust-host=https://shop.example", ""),
+        (f"{COMMAND} --locustfile={__file__}", ""),
         (f"{COMMAND} --context=kind-other", ""),
         (COMMAND.replace("=kind", "=kubeconfig"), ""),
         (COMMAND.replace("--allow-disruption", ""), ""),

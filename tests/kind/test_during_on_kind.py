@@ -12,7 +12,7 @@ import yaml
 
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Basis, Effect, Scenario
-from evenkeel.chaos.clients.probes.client import RUN_ID_LABEL
+from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod

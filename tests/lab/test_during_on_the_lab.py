@@ -14,7 +14,7 @@ import yaml
 
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Basis, Effect, Scenario
-from evenkeel.chaos.clients.probes.client import RUN_ID_LABEL
+from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL
 from evenkeel.chaos.history import follower
 from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.lab.lab import Lab

@@ -12,9 +12,8 @@ from typer.testing import CliRunner
 
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Cell, Scenario
-from evenkeel.base.result.measurement import LOAD_CHECK
+from evenkeel.base.result.measurement import LOAD_CHECK, TRAFFIC_KIND
 from evenkeel.base.result.model import Experiment
-from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove.peak_load import SATURATION_CHECK
 from evenkeel.cli import prove
 from evenkeel.kube.clusters.versions import IMAGES
@@ -149,7 +148,7 @@ def fail_a_node(lab: Lab, namespace: str, folder: Path, *options: str) -> tuple[
     [row] = [row for row in run.matrix.rows if row.name == f"{namespace}/web"]
     [cell] = [cell for cell in row.cells if cell.scenario is Scenario.NODE]
     [experiment] = run.experiments
-    [traffic] = [target for target in experiment.targets if target.kind == outages.KIND]
+    [traffic] = [target for target in experiment.targets if target.kind == TRAFFIC_KIND]
     return cell.estimate, experiment, traffic.affected_s
 
 

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
+from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.chaos.checks import (
     acknowledged_writes,
     dependencies,
@@ -60,7 +61,9 @@ def judge(history: History, policy: Profile, others: Sequence[Target] = ()) -> C
             dependencies=tuple(result.dependencies),
         )
     result.targets = [*result.targets, *shown]
-    result.cpu_wait = starvation.cpu_wait_since(history.cluster.cpu_usage, history.times.injected)
+    result.cpu_wait = starvation.cpu_wait_of_fault(
+        history.cluster.cpu_usage, history.times.injected, result.targets, history.clock
+    )
     result.services = [
         *result.services,
         *(
@@ -226,5 +229,5 @@ def _unrecorded(history: History, policy: Profile) -> Iterator[str]:
 def _unmeasured(history: History, result: Result) -> tuple[str, ...]:
     """Return the applications that got no request with a limit. The locustfile's requests count for the first."""
     limited = [target for target in result.targets if target.requests and target.budget_s is not None]
-    reached = {result.application if target.kind == outages.KIND else target.application for target in limited}
+    reached = {result.application if target.kind == TRAFFIC_KIND else target.application for target in limited}
     return tuple(str(app) for app in history.applications if str(app) not in reached)

@@ -13,7 +13,8 @@ from statistics import median
 import msgspec
 from msgspec.structs import replace
 
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
+from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text, parse_timestamp
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, CpuUsage
 
 SHARED_MACHINE_CHECK = "shared-machine"
@@ -72,6 +73,20 @@ def cpu_wait_since(readings: Sequence[CpuUsage | None], moment: float) -> float:
     later = [reading for reading in readings if reading and reading.sampled_at > moment]
     intervals = (_between(start, end) for start in earlier[-1:] for end in later)
     return max((interval.cpu_wait_fraction for interval in intervals if interval), default=0.0)
+
+
+def cpu_wait_of_fault(
+    readings: Sequence[CpuUsage | None], injected: float, targets: Sequence[Target], clock: Clock
+) -> float:
+    """Return `cpu_wait_since` the injection or, if that is more, since the first outage that was over its limit.
+
+    A node that boots after a calm fault can overload the machine. That explains only what begins to fail then.
+    """
+    starts = []
+    for target in (target for target in targets if target.verdict == FAIL):
+        too_long = [window for window in target.outage_windows if window.duration_s > (target.budget_s or 0.0)]
+        starts.append(parse_timestamp(too_long[0].start) - clock.offset_s if too_long else injected)
+    return max(cpu_wait_since(readings, moment) for moment in (injected, min(starts, default=injected)))
 
 
 def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:

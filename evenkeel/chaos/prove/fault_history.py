@@ -12,6 +12,7 @@ from msgspec import Struct, structs
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile, on_kind
 from evenkeel.base.profile.acceptance import Acceptance
+from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.model import RECOVERY_CHECK
 from evenkeel.base.result.plan import Stage
 from evenkeel.chaos.checks.history import History, SavedCalls
@@ -94,7 +95,7 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
         has_own_requests = outermost.probes.since < inf and outermost.applications
         shown = [] if trial is None else targets(self.application, trial, outermost.clock)
         if has_own_requests:  # they take the place of the plan's probes, but not of its journeys
-            shown = [target for target in shown if target.kind == outages.KIND]
+            shown = [target for target in shown if target.kind == TRAFFIC_KIND]
         conclusion = judge(outermost, self._with_time_to_start(policy), shown)
         only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
         if any(subject.dependency and not self.application.call(subject).soft for subject in self.fault.subjects):
@@ -109,6 +110,7 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
             blast_radius=list(dict.fromkeys(service for block in described for service in block.blast_radius)),
         )
         record = structs.replace(conclusion.record, checks=checks, inner=tuple(block.record for block in inner))
+        trial = trial and dataclasses.replace(trial, cpu_wait=max(trial.cpu_wait, measured.cpu_wait))
         return Conclusion(measured, record, tuple(self.notes)), trial
 
     def _with_time_to_start(self, policy: Profile) -> Profile:

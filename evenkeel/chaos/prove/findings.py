@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row
-from evenkeel.base.result.measurement import at_least_as_measured, measured_cell, worst_measurement
+from evenkeel.base.result.measurement import TRAFFIC_KIND, at_least_as_measured, measured_cell, worst_measurement
 from evenkeel.base.result.plan import Omission, PlanResult, Stage, Subject, Tested, Untested, Weakness, WeaknessKind
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence
@@ -19,7 +19,6 @@ from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.record import SetAside
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.checks.verdict import excused
-from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, services, strengths
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
@@ -379,20 +378,24 @@ def _is_same(first: Weakness, second: Weakness) -> bool:
     return first.key == second.key or (is_symptom_of_other and first.service == second.service)
 
 
-def _attributed(target: Target, trial: Trial, sightings: Collection[Sighting]) -> Target:
-    """Return the target with whether it shows a weakness, and a user's client with its service, if only one fits.
+def _witnesses(sightings: Collection[Sighting]) -> set[tuple[str, str]]:
+    """Return the name of each client that has shown a weakness, with the service that it has called."""
+    return {(seen.requests.name, seen.requests.service or seen.weakness.service) for seen in sightings if seen.requests}
 
-    A sighting names one client, but the service's other clients fail for the same reason.
-    """
-    called = [
-        (seen.requests.name, seen.requests.service or seen.weakness.service) for seen in sightings if seen.requests
-    ]
-    own = {service for name, service in called if name == target.name}
-    candidates = own or {subject.service for subject in trial.fault.subjects if target.verdict in (PASS, FAIL)}
-    if target.kind == outages.KIND and len(candidates) == 1:
-        target = replace(target, service=min(candidates))
-    fails_with_others = target.failed > 0 and any(service == target.service for _, service in called)
-    return replace(target, shows_weakness=bool(own) or fails_with_others)
+
+def _with_service(target: Target, trial: Trial, sightings: Collection[Sighting]) -> Target:
+    """Return a user's client with its service, if only one fits."""
+    called = {service for name, service in _witnesses(sightings) if name == target.name}
+    candidates = called or {subject.service for subject in trial.fault.subjects if target.verdict in (PASS, FAIL)}
+    return replace(target, service=min(candidates)) if target.kind == TRAFFIC_KIND and len(candidates) == 1 else target
+
+
+def _shows_weakness(target: Target, sightings: Collection[Sighting]) -> bool:
+    """A sighting names one client, but the service's other clients fail for the same reason."""
+    return any(
+        name == target.name or (target.failed > 0 and service == target.service)
+        for name, service in _witnesses(sightings)
+    )
 
 
 def _with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Sighting]) -> Conclusion:
@@ -400,7 +403,8 @@ def _with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Si
     if not shown.record.proven and len(trial.unused) == len(trial.fault.targets):
         return shown.with_facts(not_applicable=coverage.UNUSED)
     lasts = any(each.weakness.kind in _UNHEALTHY or each.lasts for each in sightings)
-    targets = [_attributed(target, trial, sightings) for target in shown.measured.targets]
+    targets = [_with_service(target, trial, sightings) for target in shown.measured.targets]
+    targets = [replace(target, shows_weakness=_shows_weakness(target, sightings)) for target in targets]
     shown = replace(shown, measured=replace(shown.measured, targets=targets))
     was_rolled_back = shown.measured.healed is not None
     return shown.with_facts(has_explained_outages=bool(sightings), has_explained_health=lasts and was_rolled_back)

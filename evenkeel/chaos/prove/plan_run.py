@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from evenkeel.base import progress
 from evenkeel.base.result.dependencies import Observations
 from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested, Weakness
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence, ServiceResult
@@ -23,7 +24,6 @@ from evenkeel.chaos.clients.functions.journeys import JourneyError
 from evenkeel.chaos.clients.prober.prober import ProberError
 from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.clients.probes import user_probes
-from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.context import application as workloads
 from evenkeel.chaos.context.monitoring import prometheus_for
@@ -390,7 +390,7 @@ class PlanRun:
         omitted = [self.findings.unmeasured[each] for each in fault.subjects if each in self.findings.unmeasured]
         if omitted:
             return f"not tested: {omitted[0].subject}: {omitted[0].reason}"
-        own = (each for each in results[-1].targets if each.kind in ("app", CALLER_KIND, outages.KIND))
+        own = (each for each in results[-1].targets if each.kind in ("app", CALLER_KIND, TRAFFIC_KIND))
         outage_s = max((each.affected_s for each in own), default=0.0)
         return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
 

@@ -121,7 +121,7 @@ class Traffic:
         for reference in self._profile.journeys:
             require_address(reference)
         users = locustfile.configured(self._settings, self._profile)
-        if users is not None and users.service:
+        if users is not None:
             started = time.monotonic()
             with self.with_locust():
                 if not forwarder.was_used_since(started):

@@ -187,8 +187,11 @@ def test_drain_is_refused_for_a_pod_without_a_controller() -> None:
     assert "Pod shop/a: belongs to no controller" in str(refusal)
 
 
-def test_a_probe_pod_does_not_prevent_a_drain() -> None:
-    assert not NodeDrain().disruption.refusals(fake_context(FakeRest(pod("a", None, labels=placements.LABELS))), WORKER)
+@pytest.mark.parametrize(("labels", "refusals"), [({placements.RUN_ID_LABEL: "1"}, 0), (placements.LABELS, 1)])
+def test_only_a_pod_of_a_run_is_drained_without_a_controller(labels: dict[str, str], refusals: int) -> None:
+    assert (
+        len(NodeDrain().disruption.refusals(fake_context(FakeRest(pod("a", None, labels=labels))), WORKER)) == refusals
+    )
 
 
 def test_drain_is_refused_when_a_pdb_allows_no_disruption() -> None:

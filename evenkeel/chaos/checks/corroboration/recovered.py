@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Sequence
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Sequence
 
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context.application import Application
@@ -31,7 +31,7 @@ def targets(
     beyond the desired number of the `workloads`, such as one that was terminating already, need not come back.
     """
     interval_s = scrape_interval(period.up_series)
-    before = [series for series in period.up_series if _was_up(series, period.injected, interval_s or 0.0)]
+    before = _distinct(series for series in period.up_series if _was_up(series, period.injected, interval_s or 0.0))
     if interval_s is None or not before:
         message = "no samples from before the fault"
         if interval_s is None:
@@ -42,9 +42,8 @@ def targets(
     removed = [series for series in surplus if series.times[-1] <= period.recent_since(interval_s)]
     needed = (series for series in before if not _is_elsewhere(series, only_pods_of) and series not in removed)
     expected = Counter(series.labels.get("job", "") for series in needed)
-    current = Counter(
-        series.labels.get("job", "") for series in counted if series.times_up(period.recent_since(interval_s))
-    )
+    up_now = _distinct(series for series in counted if series.times_up(period.recent_since(interval_s)))
+    current = Counter(series.labels.get("job", "") for series in up_now)
     missing = [f"{job} {current[job]} of {count}" for job, count in sorted(expected.items()) if current[job] < count]
     lost = {}
     for series in before:
@@ -143,6 +142,20 @@ def etcd_leader(period: QueryPeriod, members: Sequence[Series]) -> PrometheusObs
     message = f"{', '.join(new)} leads, before it {before}"
     message += f"; another one first seen leading {period.format_time(min(others), interval_s)}"
     return period.statement(ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, PASS, message, interval_s, back=min(others))
+
+
+def _distinct(up: Iterable[Series]) -> list[Series]:
+    """Return each target once. If Prometheus discovers an endpoint before its pod, it also scrapes it without one."""
+    by_instance = defaultdict(list)
+    for series in up:
+        by_instance[series.labels.get("instance")].append(series)
+    return [
+        series
+        for group in by_instance.values()
+        for series in group
+        if "pod" in series.labels
+        or not any("pod" in other.labels and series.labels.items() < other.labels.items() for other in group)
+    ]
 
 
 def _was_up(series: Series, at: float, interval_s: float) -> bool:

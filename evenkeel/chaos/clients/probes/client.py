@@ -29,7 +29,7 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import LogError
 from evenkeel.chaos.clients.prober.sample import Recording, by_target
 from evenkeel.chaos.clients.probes import mesh, network_policy, pod_manifest, routes
-from evenkeel.chaos.clients.probes.placements import Placement
+from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL, Placement
 from evenkeel.chaos.clients.probes.pod_manifest import CONTAINER
 from evenkeel.chaos.safety import run_namespace
 from evenkeel.chaos.safety.preflight import allow
@@ -41,7 +41,6 @@ from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.pod import Pod, Terminated
 from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError, resource_path
 
-RUN_ID_LABEL = "evenkeel.dev/client-of"  # its value is the run's id; it selects the probe pods for reading and deletion
 PERMISSIONS = (
     *allow("create list deletecollection", "pods", "", NAMESPACE),
     *allow("get", "pods/log", "", NAMESPACE),

@@ -21,6 +21,7 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.unstructured import mapping, mappings, text
 
+RUN_ID_LABEL = "evenkeel.dev/client-of"  # its value is the run's id; it selects the probe pods for reading and deletion
 LABELS = {"app.kubernetes.io/managed-by": "evenkeel"}  # of every probe pod; a NetworkPolicy can select them
 MAX_NODES_OF_UNKNOWN_ARCHITECTURE = 4  # each wrong guess costs a pod start
 

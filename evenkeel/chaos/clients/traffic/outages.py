@@ -17,7 +17,6 @@ from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD, Outage, compute_ou
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
 
-KIND = TRAFFIC_KIND
 MIN_REQUESTS = 3  # of one name during the fault
 MORE_REQUESTS_HINT = "add users, or list it under traffic.observe_only in the policy"
 
@@ -62,7 +61,7 @@ def describe_failures(requests: Sequence[Call]) -> str:
 
 def disturbed(experiment: Experiment) -> list[Target]:
     """Return the named requests of the locustfile of which any failed after the injection."""
-    return [target for target in experiment.targets if target.kind == KIND and target.outage_windows]
+    return [target for target in experiment.targets if target.kind == TRAFFIC_KIND and target.outage_windows]
 
 
 def measure(
@@ -92,7 +91,7 @@ def measure(
         reason = _doubt(affected, len(during), outage, limit_s, cut_short=cut_short)
         verdict = Verdict.UNKNOWN if reason else Verdict.PASS
     return msgspec.structs.replace(
-        outage.as_target(name, KIND, period.format_timestamp),
+        outage.as_target(name, TRAFFIC_KIND, period.format_timestamp),
         functional=True,
         budget_s=limit_s,
         verdict=verdict,

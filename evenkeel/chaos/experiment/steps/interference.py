@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from evenkeel.chaos.checks.record import Influence, Interference
 from evenkeel.chaos.clients.probes import routes
-from evenkeel.chaos.clients.probes.client import RUN_ID_LABEL
+from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.edges import ServiceName
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, targeted

@@ -23,7 +23,6 @@ from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import Permission, Refusal
 from evenkeel.chaos.safety.rollback import Rollback, rollback
-from evenkeel.kube.selectors import matches_map
 
 DRAIN_TIMEOUT_S = 180.0
 BLOCKED_TARGET = "blocked"
@@ -43,7 +42,7 @@ def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusa
         refusals = [] if refusals else [Refusal(f"Node {victim.node}", observed, "see `kubectl get pdb -A`")]
     advice = "an eviction would delete it permanently: move it or delete it by hand"
     # Probe pods and the relay hold nothing, and a plan moves them before its drain.
-    unmanaged = [pod for pod in pods if pod.controller is None and not matches_map(placements.LABELS, pod.labels)]
+    unmanaged = [pod for pod in pods if pod.controller is None and placements.RUN_ID_LABEL not in pod.labels]
     return [
         *refusals,
         *(Refusal(f"Pod {pod.namespace}/{pod.name}", "belongs to no controller", advice) for pod in unmanaged),
