@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile, on_kind
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
+from evenkeel.base.result.plan import Omission
 from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.addresses import routes
@@ -29,7 +30,7 @@ from evenkeel.chaos.prove import estimation, experiments
 from evenkeel.chaos.prove.model import Application, Plan, Service, hits_nodes
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.scope import Scope
-from evenkeel.cli import custom_suites, prove_text
+from evenkeel.cli import custom_suites, external_calls, prove_text
 from evenkeel.cli.output import wrap_to_terminal
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.kind import kind, machine
@@ -44,11 +45,13 @@ from evenkeel.report.matrix import format_estimate
 from evenkeel.report.plan import untested_lines
 from evenkeel.sources.declared.installation import Installation
 
+MAX_EXTERNAL_CALLS = 20
 SOME_NODE = "(chosen in the run)"
 FROM_MANIFESTS = (
     "This plan is from the manifests. The run adds faults on the calls that it observes and on their prerequisites, "
     "and repeats a fault that shows a weakness. "
-    "Creating the cluster, installing, and pods that start slowly take further time."
+    "Creating the cluster, installing, and pods that start slowly take further time, "
+    "so give a CI job three times as long."
 )
 
 
@@ -62,6 +65,7 @@ class Preview:
     size: Size
     suites: Sequence[Path]
     only_suites: bool = False
+    allow_external: bool = False
 
     def check(self, *, verbose: bool) -> list[str]:
         """Check the input and this machine. Return the warnings and, if `verbose`, also what is in order.
@@ -71,6 +75,12 @@ class Preview:
             ProviderUnavailableError, ClusterError: This machine can't run the cluster.
         """
         self._check_policy()
+        external = f"may reach a real system: {join_truncated(self.external_calls, MAX_EXTERNAL_CALLS)}"
+        if self.external_calls and not self.allow_external:
+            raise ValueError(
+                f"the test {external}. Lead it to the cluster with `kind` and `addresses` in the policy, "
+                "or pass --allow-external if its load and its writes can do no harm there"
+            )
         for folder in self.suites:
             custom_suites.check_without_importing(folder)
         kind.require_creatable()
@@ -81,6 +91,7 @@ class Preview:
         if lacking := [str(resource) for resource in resources if resource.is_lacking]:
             raise ClusterError(f"this machine can't run {self.size}. {'. '.join(lacking)}")
         lines = [f"This machine's {resource}." for resource in resources if verbose or not resource.is_ample]
+        lines += [f"The test {external}."] if self.external_calls else []
         addressed = {reference.partition(":")[0] for reference in self._profile.addressed_services}
         if absent := sorted(addressed - self._services.keys()):  # an operator may still create them
             lines.append(f"The policy needs the address of {join_truncated(absent)}, which is in no manifest.")
@@ -100,11 +111,10 @@ class Preview:
         lines += [FROM_MANIFESTS, *self._further_tests()]
         omissions = [*untested_lines(plan.untested), *self._omissions()]
         lines += ["", "Not tested:", *(f"  {line}" for line in omissions)] if omissions else []
-        lines += (
-            []
-            if plan.faults
-            else [f"Exit code {EXIT_NOTHING_EVALUATED}: the manifests show nothing that a fault could test."]
-        )
+        if not plan.faults:
+            lacks_time = any(untested.omission is Omission.NO_TIME for untested in plan.untested)
+            reason = "no fault fits into --time" if lacks_time else "the manifests show nothing that a fault could test"
+            lines.append(f"Exit code {EXIT_NOTHING_EVALUATED}: {reason}.")
         typer.echo(wrap_to_terminal("\n".join(lines), hanging=3))
         return 0 if plan.faults else EXIT_NOTHING_EVALUATED
 
@@ -131,6 +141,11 @@ class Preview:
         return dataclasses.replace(
             whole, services=services, prerequisites=prerequisites, calls=calls, zones={SOME_NODE: SOME_NODE}
         )
+
+    @cached_property
+    def external_calls(self) -> list[str]:
+        """The settings and journeys that seem to lead out of the cluster."""
+        return sorted(set(external_calls.find(self._snapshot, self.installation.documents, self._profile)))
 
     @cached_property
     def _snapshot(self) -> Snapshot:
@@ -213,7 +228,7 @@ class Preview:
         if absent := sorted(self._profile.probes.keys() - self._services.keys()):
             yield f"the probes of {join_truncated(absent)}: the manifests have no such Service"
         if ignored := on_kind.ignored(self.policy):
-            yield f"{', '.join(ignored)}: in the policy, they refer to real systems"
+            yield f"what the policy says about real systems: {', '.join(ignored)}"
 
 
 def _as_on_kind(service: Service) -> Service:

@@ -80,6 +80,7 @@ class Request:
     size: Size
     dry_run: bool
     only_suites: bool = False
+    allow_external: bool = False
     keep: bool
     show_all: bool
     run_dir: Path | None
@@ -98,12 +99,16 @@ def execute(request: Request) -> int:
     size = dataclasses.replace(request.size, has_prerequisite_node=planned.needs_prerequisite_node)
     request = dataclasses.replace(request, size=size)
     settings = Settings(cluster=on_kind.KIND, environment=name, locustfile=str(request.values["locustfile"] or ""))
-    preview = environment_preview.Preview(settings, planned, policy, size, request.custom_suites, request.only_suites)
+    preview = environment_preview.Preview(
+        settings, planned, policy, size, request.custom_suites, request.only_suites, request.allow_external
+    )
     with exit_on_error(ProviderUnavailableError, ClusterError, OSError, LimitError, ValueError):
         for line in preview.check(verbose=request.dry_run):
             _say(line)
     audit = _audit(request)
     if request.dry_run:
+        if audit.summary.exit_code:
+            _say(f"With this audit, a real run would not pass; see `evenkeel audit . --environment {name}`.")
         return preview.show(_scope(planned, size), request.seconds)
     since = Path(request.values["since"]) if request.values["since"] else None
     with exit_on_error(OSError, runs.NoRunError):

@@ -44,6 +44,9 @@ def run(
     only_suites: Annotated[
         bool, typer.Option("--only-suites", help="With --environment, install it and run only the tests of --suites.")
     ] = False,
+    allow_external: Annotated[
+        bool, typer.Option("--allow-external", help="With --environment, permit addresses outside the cluster.")
+    ] = False,
     timings: Annotated[str, options.suite_option("timings")] = "fast",
     keep: Annotated[bool, typer.Option("--keep", help="Keep the cluster running if this command started it.")] = False,
     show_all: options.ShowAll = False,
@@ -100,6 +103,7 @@ def run(
             size=size,
             dry_run=dry_run,
             only_suites=only_suites,
+            allow_external=allow_external,
             keep=keep,
             show_all=show_all,
             run_dir=run_dir,

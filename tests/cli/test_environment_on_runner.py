@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import platform
 import tarfile
@@ -176,3 +177,42 @@ def test_a_password_in_an_address_is_in_no_report_and_no_error(tmp_path: Path) -
         load(policy=policy)
     assert "hunter2" not in str(refusal.value)
     assert "hunter2" not in describe(OSError("can't reach shop:hunter2@tcp(127.0.0.1:1), nor Uid=shop;Pwd=hunter2"))
+
+
+@pytest.mark.parametrize("kind", ["Deployment", "Job"])
+@pytest.mark.parametrize(("host", "calls"), [("db.staging.example.com", 1), ("10.1.2.3", 1), ("postgres.cloud", 0)])
+def test_a_database_outside_the_cluster_needs_consent(tmp_path: Path, kind: str, host: str, calls: int) -> None:
+    container = {"name": "a", "image": "a", "env": [{"name": "DB_URL", "value": f"postgres://a:hunter2@{host}/a"}]}
+    template = {"metadata": {"labels": {"app": "a"}}, "spec": {"containers": [container]}}
+    spec = {"selector": {"matchLabels": {"app": "a"}}, "template": template}
+    version = "batch/v1" if kind == "Job" else "apps/v1"
+    workload = json.dumps({"apiVersion": version, "kind": kind, "metadata": {"name": "a"}, "spec": spec})
+    preview = Preview(Settings(), plan(tmp_path, "{files: a.yaml}", {"a.yaml": workload}), load("kind"), Size(), ())
+    assert len(preview.external_calls) == calls
+    if calls:
+        with pytest.raises(ValueError, match="--allow-external") as refusal:
+            preview.check(verbose=False)
+        assert "hunter2" not in str(refusal.value)
+
+
+@pytest.mark.parametrize(("variable", "calls"), [("SHOP_URL", 0), ("STORE_URL", 1)])
+def test_a_journey_that_names_no_address_needs_consent(tmp_path: Path, variable: str, calls: int) -> None:
+    files = {"a.yaml": ROBUST, "journeys.py": "def buy(): ...", "client.py": "URL = os.getenv('SHOP_URL')"}
+    policy = from_dict({"journeys": [f"{tmp_path}/journeys.py::buy"], "addresses": {variable: "a/web"}})
+    assert (
+        len(Preview(Settings(), plan(tmp_path, "{files: a.yaml}", files), policy, Size(), ()).external_calls) == calls
+    )
+
+
+@pytest.mark.parametrize(
+    ("entries", "calls"),
+    [
+        ("stringData: {dsn: 'postgres://a:b@db.example.com/a'}", 1),
+        (f"data: {{DB_HOST: {base64.b64encode(b'db.example.com').decode()}}}", 1),
+        ("stringData: {password: a.b.c, DB_HOST: postgres.cloud}, data: {key: /w==}", 0),
+    ],
+)
+def test_an_external_address_in_a_secret_needs_consent(tmp_path: Path, entries: str, calls: int) -> None:
+    files = {"a.yaml": f"{ROBUST}\n---\n{{apiVersion: v1, kind: Secret, metadata: {{name: db}}, {entries}}}"}
+    preview = Preview(Settings(), plan(tmp_path, "{files: a.yaml}", files), load("kind"), Size(), ())
+    assert len(preview.external_calls) == calls

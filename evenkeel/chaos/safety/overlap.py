@@ -56,8 +56,8 @@ def after_any_deletion(victims: Iterable[Pod], pods: Sequence[Pod]) -> list[str]
             continue
         if volumes := [volume for volume in _written_volumes(pod) if writers[_owner(pod), volume] <= 1]:
             overlaps.append(
-                f"Pod {pod.namespace}/{pod.name} and its replacement may both write to {', '.join(volumes)}, "
-                f"because a {pod.controller.kind} does not wait until a deleted pod has stopped"
+                f"Pod {pod.namespace}/{pod.name} and its replacement may both write to {', '.join(volumes)} if it is "
+                f"deleted, because a {pod.controller.kind} does not wait until it has stopped"
             )
     return overlaps
 

@@ -10,7 +10,7 @@ import re
 import sys
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
 from types import ModuleType
@@ -26,7 +26,7 @@ from evenkeel.chaos.clients.functions.schedule import Schedule, error_of
 from evenkeel.chaos.clients.functions.settling import Check, Settlement
 from evenkeel.chaos.history.calls import CallHistory
 
-__all__ = ["Journey", "JourneyError", "Settlement", "check_without_importing", "require_address"]
+__all__ = ["Journey", "JourneyError", "Settlement", "check_without_importing", "mentions_any", "require_address"]
 
 
 class JourneyError(ValueError):
@@ -123,6 +123,14 @@ def check_without_importing(reference: str) -> None:
     may_be_inherited = "import *" in source or reference.count("::") > 1
     if not (may_be_inherited or name in re.findall(r"\w+", source)):
         raise JourneyError(reference, f"the file has no function {name}; correct the name")
+
+
+def mentions_any(reference: str, variables: Iterable[str]) -> bool:
+    """Return whether the name of one of these variables occurs in a journey's file, or in a Python file beside it."""
+    sources = [
+        file.read_text(errors="replace").lower() for file in _file_of(reference).parent.glob("*.py") if file.is_file()
+    ]
+    return any(variable.lower() in source for variable in variables for source in sources)
 
 
 def _file_of(reference: str) -> Path:

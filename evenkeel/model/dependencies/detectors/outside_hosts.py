@@ -48,6 +48,20 @@ def detect(inventory: Inventory) -> Iterator[OutsideCall]:
         yield from dict.fromkeys(_calls(inventory, each, port_ranges[each.namespace], networks[each.namespace], users))
 
 
+def all_calls(inventory: Inventory) -> Iterator[OutsideCall]:
+    """Yield the calls of every workload and Job, whether or not a NetworkPolicy applies to it."""
+    for component in inventory.components:
+        yield from _calls(inventory, component, port_ranges=(), networks={}, users=Counter())
+
+
+def is_outside_address(inventory: Inventory, namespace: str, key: str, value: str) -> bool:
+    """Return whether a value with that key leads the pods of a namespace out of the cluster."""
+    address = _ADDRESS.fullmatch(value.strip().lower()) if len(value) <= MAX_EXPANDED_LENGTH else None
+    if address is None or not (address["scheme"] or is_address_key(key)):
+        return False
+    return _is_outside(inventory, namespace, address["host"])
+
+
 def _whole_config_maps(component: Component) -> set[str]:
     sources = (source for container in component.spec.running_containers for source in container.env_from or ())
     return {source.config_map_ref.name for source in sources if source.config_map_ref is not None}
@@ -78,7 +92,7 @@ def _calls(
                 continue
             if has_proxy and scheme in WEB_PORTS and "proxy" not in words:
                 continue
-            if _is_outside(inventory, component, address["host"]):
+            if _is_outside(inventory, component.namespace, address["host"]):
                 port = int(address["port"] or ports.get(words[:-1], _DEFAULT_PORTS.get(scheme, 0)))
                 by_name = not (address["host"][-1].isdigit() or is_host_alias(component, address["host"]))
                 yield OutsideCall(
@@ -105,9 +119,9 @@ def _is_called(component: Component, words: Sequence[str]) -> bool:
     return _IGNORED_WORDS.isdisjoint(words) and not telemetry.is_telemetry(component.object.name, frozenset(words))
 
 
-def _is_outside(inventory: Inventory, component: Component, host: str) -> bool:
+def _is_outside(inventory: Inventory, namespace: str, host: str) -> bool:
     """A name such as `db.prod` or `db-0.db.prod` may be that of a Service that the input lacks."""
-    if service := inventory.services.resolve(host, component.namespace):
+    if service := inventory.services.resolve(host, namespace):
         if service.spec.type != "ExternalName" or inventory.services.follow_aliases(service):
             return False
         host = service.spec.external_name.lower()
