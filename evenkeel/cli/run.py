@@ -141,7 +141,7 @@ def _run_suites(suite_args: Sequence[str], custom_suites: Sequence[Path] = (), *
     disruptive_suites = suites.DISRUPTIVE_SUITES if "--allow-disruption" in suite_args else ()
     session = run_session.run(suite_args, (*suites.READ_ONLY_SUITES, *disruptive_suites), custom_suites)
     progress, writer = session.progress, session.writer
-    if writer is not None and writer.directory is not None:
+    if writer is not None:
         summary = audit_output.summary([writer.run], show_all=show_all, all_command="The report")
         separator = "\n" if progress.has_printed else ""
         typer.echo(f"{separator}{summary} Report: {writer.report_path}")

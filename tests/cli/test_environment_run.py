@@ -21,8 +21,10 @@ from evenkeel.base.result.verdict import decide
 from evenkeel.chaos import installer
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.cli.environment_results import complete, session_code
-from evenkeel.kube.clusters.kind import startup
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.kind import prometheus, startup
 from evenkeel.kube.clusters.kind.startup import Cause
+from evenkeel.kube.clusters.nodes.engine import Engine
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import RestError
 from evenkeel.sources.declared import declaration, installation
@@ -266,3 +268,19 @@ def test_a_cluster_that_does_not_start_is_kept_with_its_redacted_logs(tmp_path: 
 def test_a_dry_run_needs_no_permission_and_creates_nothing(tmp_path: Path) -> None:
     assert run(tmp_path, COMMAND.replace("--allow-disruption", "--dry-run")) == (0, ["get clusters users-own"])
     assert not (tmp_path / "out").exists()
+
+
+def test_a_prometheus_that_has_exited_is_reported_with_its_own_error(tmp_path: Path) -> None:
+    docker = tmp_path / "docker"
+    docker.write_text("""#!/bin/sh\n[ $1 = logs ] && echo unknown-field >&2 || echo '[{"Name": "/monitor"}]'\n""")
+    docker.chmod(0o755)
+    with pytest.raises(ClusterError, match="unknown-field"):
+        prometheus.Server(Engine(str(docker)), "monitor", [], "").require_running()
+
+
+@pytest.mark.integration
+def test_a_session_that_is_rejected_while_collecting_has_no_report_to_read(tmp_path: Path) -> None:
+    script = "from evenkeel.cli.run_session import run; s = run(['--run-dir=out', '--controls=NO-1'], ['elasticity'])"
+    subprocess.run(
+        [sys.executable, "-c", f"{script}; assert (s.exit_code, s.writer) == (4, None)"], cwd=tmp_path, check=True
+    )

@@ -69,7 +69,7 @@ def _command(settings: Settings, file: str) -> str:
     names = ("cluster", "environment", "profile", "policy")
     given = [f"--{name}={value}" for name in names if (value := getattr(settings, name))]
     command = shlex.join(["evenkeel", "run", *given, "--allow-disruption", "--only-suites", f"--suites={path}"])
-    return f"{command}  # and any --set, --values or node counts of the run"  # those may be secret
+    return f"{command}  # and the run's other options, such as --set or --allow-external"  # those may be secret
 
 
 def source(application: Application, sighting: Sighting, settings: Settings) -> str:

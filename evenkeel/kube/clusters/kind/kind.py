@@ -254,9 +254,11 @@ def _create_cluster(progress: ProgressCallback, addon_names: Sequence[str], size
     cluster = find(None, CONTEXT)
     timer_slack.extend(cluster)
     progress("starting Prometheus and the add-ons")
-    prometheus_server(cluster).start(CLUSTER_NAME)
+    server = prometheus_server(cluster)
+    server.start(CLUSTER_NAME)
     install(cluster, addon_names)
     _spread_dns(cluster)
+    server.require_running()
     return cluster
 
 

@@ -15,8 +15,9 @@ from typing import Any
 
 import yaml
 
-from evenkeel.kube.clusters.cluster import CONTROL_PLANE, Node
-from evenkeel.kube.clusters.nodes.engine import Engine
+from evenkeel.kube.clusters.cluster import CONTROL_PLANE, ClusterError, Node
+from evenkeel.kube.clusters.nodes import program
+from evenkeel.kube.clusters.nodes.engine import COMMAND_TIMEOUT_S, Engine
 from evenkeel.kube.clusters.versions import PROMETHEUS_IMAGE
 
 PORT = 9090
@@ -84,6 +85,15 @@ class Server:
         )
         self._write_configuration(())
         self.engine.run("start", self.name, timeout_s=PULL_TIMEOUT_S)
+
+    def require_running(self) -> None:
+        """Raise `ClusterError` with the last line of its log if Prometheus has exited."""
+        if not self.engine.containers([self.name])[self.name].state.running:
+            log = program.run([self.engine.program, "logs", "--tail=1", self.name], COMMAND_TIMEOUT_S)
+            raise ClusterError(
+                f"Prometheus has exited ({program.last_line(log.stdout + log.stderr)}); "
+                f"check the image {PROMETHEUS_IMAGE} and this machine's free memory"
+            )
 
     def route_to_pods(self, networks: Mapping[str, str]) -> None:
         """Let it reach pods as the nodes do, so that no scrape needs the API. `networks` has each node's pod CIDR."""
