@@ -279,8 +279,11 @@ def test_a_prometheus_that_has_exited_is_reported_with_its_own_error(tmp_path: P
 
 
 @pytest.mark.integration
-def test_a_session_that_is_rejected_while_collecting_has_no_report_to_read(tmp_path: Path) -> None:
-    script = "from evenkeel.cli.run_session import run; s = run(['--run-dir=out', '--controls=NO-1'], ['elasticity'])"
-    subprocess.run(
-        [sys.executable, "-c", f"{script}; assert (s.exit_code, s.writer) == (4, None)"], cwd=tmp_path, check=True
-    )
+def test_a_session_that_is_rejected_before_collecting_has_no_report_to_read(tmp_path: Path) -> None:
+    (tmp_path / "rejecting.py").write_text("import pytest\ndef pytest_collection(): raise pytest.UsageError('no')")
+    script = """
+from evenkeel.cli.run_session import run
+session = run(["--run-dir=out", "-prejecting"], ["elasticity"])
+assert (session.exit_code, session.writer) == (4, None)
+"""
+    subprocess.run([sys.executable, "-c", script], cwd=tmp_path, check=True)
