@@ -155,11 +155,11 @@ class RunningTraffic:
                 break
         self.stop()
 
-    def stop(self) -> None:
-        """Stop the users, and end the recording when their requests have ended. A second call does nothing."""
+    def stop(self, grace_s: float = 8.0) -> None:
+        """Stop the users, and wait up to `grace_s` seconds for their requests. A second call does nothing."""
         if not self._locust.exit_reason:
             self._stopped_at = time.monotonic()
-            terminate_group(self.pid)
+            terminate_group(self.pid, grace_s)
         elif self._stopped_at == math.inf:
             self.failure = self._locust.failure
         self._locust.stop()

@@ -11,7 +11,7 @@ from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.recording import Recording
 from evenkeel.chaos.load.scenario import LoadScenario
-from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.load.traffic import MAX_DURATION_S, Traffic
 from evenkeel.kube.rest import resource_path
 
 ORDERS_SERVICE = "orders"
@@ -20,8 +20,7 @@ LEDGER_FILE = "orders.ledger"
 REPLICAS = {ORDERS_SERVICE: 3, GATEWAY_SERVICE: 2}
 ORDERS_PER_S = 12.0
 RETRY_TIMEOUT_S = 20.0  # how long a client retries one order
-POD_FAULTS_DURATION_S = 18.0
-NODE_FAULT_DURATION_S = 36.0
+NODE_OFF_S = 20.0
 
 
 class Retries(LoadScenario):
@@ -42,8 +41,6 @@ class Retries(LoadScenario):
             context.watch(context.workload(app))
             _wait_ready(context, app)
         context.wait_until_serving(path="/healthz")
-        fail_node = context.variant == "idempotent" and context.can_inject("F-04")
-        hold_s = NODE_FAULT_DURATION_S if fail_node else POD_FAULTS_DURATION_S
         context.record_directory.mkdir(mode=private_files.DIRECTORY_MODE, parents=True)
         ledger = context.record_directory / LEDGER_FILE
         locust = context.start_traffic(
@@ -53,7 +50,7 @@ class Retries(LoadScenario):
                 host=context.node_port_url(),
                 peak=ORDERS_PER_S,
                 per_user=2,
-                hold=hold_s,
+                hold=MAX_DURATION_S,  # it is stopped after the last fault, however long the restarts take
                 parameters={"ledger": str(ledger), "timeout": 2, "patience": RETRY_TIMEOUT_S},
             ),
         )
@@ -65,12 +62,12 @@ class Retries(LoadScenario):
             _wait_ready(context, app)
             with context.injected(*crash, app):
                 pass
-        if fail_node:
-            for app in REPLICAS:
-                _wait_ready(context, app)
+        for app in REPLICAS:
+            _wait_ready(context, app)
+        if context.variant == "idempotent" and context.can_inject("F-04"):
             with context.injected("F-04", "worker", ORDERS_SERVICE):
-                time.sleep(max(3.0, began + hold_s - time.monotonic()))
-        locust.wait()
+                time.sleep(NODE_OFF_S)
+        locust.stop(grace_s=3 * RETRY_TIMEOUT_S)  # an order enters the ledger only after its last attempt
         context.mark("ended", "the last client has finished")
         path = resource_path("configmaps", context.namespace)
         query = {"labelSelector": "kind=order"}
