@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import math
+import os
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from pathlib import Path
 from urllib.parse import urlsplit
 
 import msgspec
@@ -26,6 +28,7 @@ from evenkeel.kube.clusters.cluster import Cluster
 LOADTESTS_DIRECTORY = content.folder("loadtests")
 MAX_DURATION_S = 900.0
 MAX_RATE = 2000.0
+NICENESS = -10
 STEERED = "steered"  # in the place of a shape: one user, until `RunningTraffic.set_users` changes that
 
 Rates = tuple[float, float]  # requests a second, outside the peak and during it
@@ -115,6 +118,7 @@ class RunningTraffic:
             users = fields.Traffic(locustfile=file, host=traffic.host, users=1, spawn_rate=100)
             shape = "" if traffic.shape == STEERED else f"{LOADTESTS_DIRECTORY}/shapes/{traffic.shape}.py"
             self._locust = Locust(users, "", shape=Shape(shape, traffic.arguments()))
+            _raise_priority(self._locust.pid)
         else:
             self.traffic = replace(traffic, peak=0.0, base=0.0, per_user=0.0)
             self._locust = Locust(replace(traffic.locustfile, users=1), "")
@@ -181,6 +185,13 @@ class RunningTraffic:
         """Return when the traffic's duration is over or it was stopped, or None if it has not started."""
         statuses = self._locust.recording().statuses
         return min(math.floor(statuses[0].at) + self.traffic.duration_s, self._stopped_at) if statuses else None
+
+
+def _raise_priority(pid: int) -> None:
+    """Beside a busy lab, an ordinary process gets a tenth of a core, and sends late. Only root can change that."""
+    with suppress(OSError):
+        os.setpriority(os.PRIO_PROCESS, pid, NICENESS)
+        Path(f"/proc/{pid}/autogroup").write_text(str(NICENESS))  # Linux may share the CPUs by session
 
 
 @rollback_action("stop-load-generator")
