@@ -8,7 +8,6 @@ from collections.abc import Iterator
 from contextlib import closing
 
 import pytest
-import urllib3
 
 from evenkeel.base.result.plan import Omission
 from evenkeel.chaos.context.settings import Settings
@@ -16,6 +15,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove.plan_run import PlanRun
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.clusters.nodes.program import checked_output
 from evenkeel.model.dependencies.observation import conntrack
 from evenkeel.testing import Chaos, eventually
 from tests.staging.applications import manifest, pod_spec, service
@@ -36,13 +36,15 @@ class Shop:
         staging.deploy(*service("store", replicas=1), *cache, *web)
         self.staging = staging
         self.web, self.store, self.cache = (f"{staging.name}/{name}" for name in ("web", "store", "cache"))
-        self._address = staging.cluster.nodes()[0].address
+        self._node = staging.cluster.nodes()[0]
         node_port = "-ojsonpath={.spec.ports[0].nodePort}"
         self._ports = {name: staging.kubectl("get", "service", name, node_port) for name in ("web", "cache")}
 
     def get(self, name: str, path: str = "/") -> str:
-        url = f"http://{self._address}:{self._ports[name]}{path}"
-        return urllib3.request("GET", url, timeout=20, retries=False).data.decode()
+        """The request starts on a node, because this machine has no route to the lab's nodes."""
+        url = f"http://{self._node.address}:{self._ports[name]}{path}"
+        result = self.staging.cluster.exec(self._node.name, ["curl", "-sS", "--max-time", "20", url], 30)
+        return checked_output(result, url)
 
     def reaches(self, host: str) -> bool:
         return self.get("web", f"/call/{host}") == "True"
