@@ -14,7 +14,7 @@ from evenkeel.base.result.loads import Generator
 from evenkeel.chaos.clients.traffic.recording import MAX_SATURATED_TIME_FRACTION, is_saturated
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 
-# Of this machine's CPUs. Beside a local cluster, Locust's timers were late from about 10 % on.
+# Of this machine's CPUs. Beside a local cluster, Locust at normal priority sent late from about 10 % on.
 GENERATOR_CPU_SHARE = 0.06
 USUAL_REQUESTS_PER_CORE = 400.0  # a second, each on a new connection, as measured beside the lab
 MAX_UNMEASURED_FRACTION = 0.03  # of the seconds

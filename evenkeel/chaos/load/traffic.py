@@ -21,7 +21,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.traffic.locustfile import IMPORT_TIMEOUT_S, LOCAL_HOSTS, Locust, Shape
 from evenkeel.chaos.load import seconds
 from evenkeel.chaos.load.seconds import TrafficStats
-from evenkeel.chaos.safety.process import terminate_group
+from evenkeel.chaos.safety.process import TERMINATION_GRACE_S, terminate_group
 from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
 
@@ -159,7 +159,7 @@ class RunningTraffic:
                 break
         self.stop()
 
-    def stop(self, grace_s: float = 8.0) -> None:
+    def stop(self, grace_s: float = TERMINATION_GRACE_S) -> None:
         """Stop the users, and wait up to `grace_s` seconds for their requests. A second call does nothing."""
         if not self._locust.exit_reason:
             self._stopped_at = time.monotonic()

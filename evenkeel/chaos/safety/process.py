@@ -16,6 +16,8 @@ import psutil
 
 from evenkeel.base.timing.waiting import attempts
 
+TERMINATION_GRACE_S = 8.0
+
 
 class Process(msgspec.Struct, frozen=True, kw_only=True):
     """The identity of a process: its pid and start time, its host, and that host's boot id."""
@@ -98,7 +100,7 @@ def context_switches(pid: int) -> int:
     return count
 
 
-def terminate_group(pid: int, timeout_s: float = 8.0) -> None:
+def terminate_group(pid: int, timeout_s: float = TERMINATION_GRACE_S) -> None:
     """Send SIGTERM to the process group that `pid` leads, and SIGKILL after at most `timeout_s` seconds."""
     for stop_signal in (signal.SIGTERM, signal.SIGKILL):
         with suppress(psutil.NoSuchProcess):  # other processes of the group may remain
@@ -111,7 +113,7 @@ def terminate_group(pid: int, timeout_s: float = 8.0) -> None:
                     break
 
 
-def kill_marked(variable: str, token: str, timeout_s: float = 8.0) -> bool:
+def kill_marked(variable: str, token: str, timeout_s: float = TERMINATION_GRACE_S) -> bool:
     """Kill the processes that were started with `variable` set to `token`, and their descendants.
 
     Return whether all have ended within `timeout_s` seconds.
