@@ -28,12 +28,6 @@ GROUPS = {  # two cores carry about five cases
 }
 
 
-@pytest.fixture(autouse=True)
-def _environment(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
-    for name, value in incidents.environment(lab).items():
-        monkeypatch.setenv(name, value)
-
-
 def failed_with_least_rights(lab: Lab, directory: Path, tests: Collection[Path], disruptor: list[str]) -> set[str]:
     """Run the generated tests with the role `edit`, except those whose fault needs a shell on the nodes."""
     on_nodes = [file for file in tests if re.search("dependency-block|dependency-delay|pod-cut-off", file.read_text())]

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import gzip
 import io
-import os
 import subprocess
 import sys
 import tarfile
@@ -60,10 +59,9 @@ def small_lab() -> Iterator[Lab]:
 
 
 def run_prove(cases: Sequence[str], variant: str, scenario: str, directory: Path, *, overloaded: bool = False) -> None:
-    with small_lab() as lab, incidents.installed(lab, cases, variant):
-        os.environ.update(incidents.environment(lab))
-        with incidents.overloaded(lab) if overloaded else nullcontext():
-            sys.stdout.write(prove(directory, cases, scenario, time="5m" if overloaded else "30m").output)
+    load = incidents.overloaded if overloaded else nullcontext
+    with small_lab() as lab, incidents.installed(lab, cases, variant), load(lab):
+        sys.stdout.write(prove(directory, cases, scenario, time="5m" if overloaded else "30m").output)
 
 
 RECORDERS: dict[str, Callable[[Path], None]] = {

@@ -15,12 +15,12 @@ import yaml
 from evenkeel.lab import image_import
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.lab import Lab
+from evenkeel.lab.systems import volumes
 from tests.lab import team
 from tests.lab.example import kubectl
 
 FOLDER = Path(__file__).parent
 NAMESPACE = "incidents"
-JOBS_NODE_PORT = 30090
 LIMIT_S = 15  # as on kind; the lab allows its own application no outage
 IMAGE = packages.image(
     "localhost/incident-tools:1",
@@ -45,6 +45,21 @@ CAUSES = {
 }
 """The kind, service and dependency of the weakness that only the broken variant has."""
 IN_BOTH_VARIANTS = {"worker-loses-job": ("work-lost", "c13-redis", "")}  # its queue has no disk
+PROBES = {  # the Service, the path, the timeout and the rate of the owner's request
+    "boot-migration-locks-table": ("c23-web", "/pages", 3, 2),
+    "failed-lookup-cached": ("c25-web", "/prices", 3, 2),
+    "haproxy-hard-stop": ("c06-web", "/export", 10, 4),
+    "signing-keys-not-refetched": ("c27-web", "/books", 3, 2),
+    "slow-store-drains-db-pool": ("c29-web", "/documents", 3, 2),
+    "socket-left-after-kill": ("c21-web", "/stations", 3, 2),
+    "two-leaders-after-db-restart": ("c24-web", "/reminders", 3, 2),
+}
+JOURNEYS = {
+    "signing-keys-not-refetched": ("c27-web", "sign_in"),
+    "slow-store-drains-db-pool": ("c29-web", "file_a_document"),
+    "two-leaders-after-db-restart": ("c24-web", "send_a_reminder"),
+    "worker-loses-job": ("c13-web", "submit_job"),
+}
 BUSY_PODS = """
 apiVersion: apps/v1
 kind: DaemonSet
@@ -63,20 +78,18 @@ spec:
 """
 
 
-def environment(lab: Lab) -> dict[str, str]:
-    """Return the variables for a run of `prove` or its tests."""
-    return {"COLUMNS": "80", "JOBS_URL": str(lab.node_port_url(JOBS_NODE_PORT))}
-
-
 def write_policy(directory: Path, cases: Collection[str], *, node_pods: bool) -> Path:
-    """Write what no default can know: the slow request of one case, and the journey of another."""
+    """Write what no default can know: the requests and the journeys of the owners."""
     policy: dict[str, object] = {"extends": "lab", "budgets": {"F-01": {"app": LIMIT_S}, "F-26": {"app": LIMIT_S}}}
     if node_pods:
         policy["nodes"] = {"shell": "pod"}
-    if "haproxy-hard-stop" in cases:
-        policy["probes"] = {f"{NAMESPACE}/c06-web": [{"path": "/export", "timeout_s": 10, "rate": 4}]}
-    if "worker-loses-job" in cases:
-        policy["journeys"] = [f"{FOLDER}/journeys.py::submit_job"]
+    policy["probes"] = {
+        f"{NAMESPACE}/{service}": [{"path": path, "timeout_s": timeout_s, "rate": rate}]
+        for service, path, timeout_s, rate in (PROBES[case] for case in cases if case in PROBES)
+    }
+    journeys = dict(JOURNEYS[case] for case in cases if case in JOURNEYS)
+    policy["journeys"] = [f"{FOLDER}/journeys.py::{name}" for name in journeys.values()]
+    policy["addresses"] = {service.upper().replace("-", "_"): f"{NAMESPACE}/{service}" for service in journeys}
     file = directory / "policy.yaml"
     file.write_text(yaml.safe_dump(policy))
     return file
@@ -88,15 +101,17 @@ def install(lab: Lab, cases: Collection[str], variant: str) -> None:
     kubectl(lab, "create", "namespace", NAMESPACE)
     for case in cases:
         kubectl(lab, "apply", f"-n{NAMESPACE}", manifest=(FOLDER / case / f"{variant}.yaml").read_text())
-    if "worker-loses-job" in cases:
-        exposed = {"spec": {"type": "NodePort", "ports": [{"port": 80, "nodePort": JOBS_NODE_PORT}]}}
-        kubectl(lab, "patch", "service/c13-web", f"-n{NAMESPACE}", "--patch", json.dumps(exposed))
+    for disk in _disks(cases):
+        lab.exec(disk.node, ["mkdir", "-p", "-m777", disk.path])
+        kubectl(lab, "apply", manifest=yaml.safe_dump_all(volumes.objects([disk])))
     for workload in kubectl(lab, "get", "deployments,statefulsets", f"-n{NAMESPACE}", "-oname").split():
         kubectl(lab, "rollout", "status", workload, f"-n{NAMESPACE}")
 
 
-def remove(lab: Lab) -> None:
-    kubectl(lab, "delete", "namespace", NAMESPACE, "--ignore-not-found")
+def _disks(cases: Collection[str]) -> list[volumes.Disk]:
+    manifests = [item for case in cases for item in yaml.safe_load_all((FOLDER / case / "fixed.yaml").read_text())]
+    claims = [item["metadata"]["name"] for item in manifests if item["kind"] == "PersistentVolumeClaim"]
+    return [volumes.Disk(node="worker-1", namespace=NAMESPACE, claim=claim, size="1Gi") for claim in claims]
 
 
 @contextmanager
@@ -106,7 +121,10 @@ def installed(lab: Lab, cases: Collection[str], variant: str) -> Iterator[None]:
         with team.broken_workload(lab, NAMESPACE):
             yield
     finally:
-        remove(lab)
+        kubectl(lab, "delete", "namespace", NAMESPACE, "--ignore-not-found")
+        for disk in _disks(cases):
+            kubectl(lab, "delete", "persistentvolume", disk.name, "--ignore-not-found")
+            lab.exec(disk.node, ["rm", "-rf", disk.path])
 
 
 @contextmanager
