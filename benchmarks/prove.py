@@ -10,7 +10,6 @@ code is 1 if the runs confirmed different weaknesses.
 from __future__ import annotations
 
 import argparse
-import os
 import re
 import sys
 import tempfile
@@ -60,7 +59,6 @@ def main() -> int:
     parser.add_argument("--runs", type=int, default=2)
     arguments = parser.parse_args()
     lab = Lab.open()
-    os.environ.update(incidents.environment(lab))
     folder = Path(tempfile.mkdtemp(prefix="evenkeel-prove-"))
     print(f"{machine()}. The runs are in {folder}.\n")
     print("| run | took | of its plan | faults | overhead, median | longest | confirmed |")

@@ -11,12 +11,32 @@ from contextvars import ContextVar
 HEARTBEAT_S = 15.0
 
 _listener: ContextVar[Callable[[str], None] | None] = ContextVar("progress", default=None)
+_status: ContextVar[Callable[[str], None] | None] = ContextVar("status", default=None)
+_has_status = threading.Event()  # the thread of a heartbeat has another context
 
 
 def report(message: str) -> None:
     """Report the current phase. This does nothing outside of `reporting_to`."""
+    if listener := _status.get() or _listener.get():
+        listener(message)
+
+
+def record(message: str) -> None:
+    """Report a result or a change, which gets a line of its own also within `as_status`."""
     if listener := _listener.get():
         listener(message)
+
+
+@contextmanager
+def as_status(update: Callable[[str], None]) -> Iterator[None]:
+    """Pass the phases to `update` instead of writing a line for each, and repeat nothing."""
+    token = _status.set(update)
+    _has_status.set()
+    try:
+        yield
+    finally:
+        _has_status.clear()
+        _status.reset(token)
 
 
 @contextmanager
@@ -41,7 +61,7 @@ def reporting_to(write: Callable[[str], None]) -> Iterator[None]:
 
     def repeat() -> None:
         while not finished.wait(1.0):
-            if latest and time.monotonic() - written >= HEARTBEAT_S:
+            if latest and time.monotonic() - written >= HEARTBEAT_S and not _has_status.is_set():
                 show(latest)
 
     def show_everywhere(message: str) -> None:

@@ -238,7 +238,7 @@ def _as_on_kind(service: Service) -> Service:
         effect = Effect.OK if cell.possible or cell.chain else cell.effect
         return replace(cell, effect=effect, worst_case_target="", by_target=None)
 
-    _, fault = runner.find_experiment(*experiments.FAULTS[Scenario.CONTROL_PLANE])
+    _, fault = experiments.experiment_for(Scenario.CONTROL_PLANE)
     cells = {cell.scenario: placed(cell) if hits_nodes(cell.scenario) else cell for cell in service.row.cells}
     cells[Scenario.CONTROL_PLANE] = Cell(scenario=Scenario.CONTROL_PLANE, effect=Effect.OK, fault=fault.id)
     row = replace(service.row, cells=list(cells.values()))

@@ -17,6 +17,8 @@ from evenkeel.base.result.verdict import (
 )
 from evenkeel.base.wording import printable, without_ci_commands
 
+ERASE_LINE = "\x1b[K"  # removes a status line; Typer leaves it out unless it writes to a terminal
+
 PROGRESS_INTERVAL_S = 3.0
 
 
@@ -35,7 +37,7 @@ class DelayedProgress:
 
 def print_stderr(text: str) -> None:
     """Print a message on standard error, so that standard output stays parseable."""
-    typer.echo(without_ci_commands(printable(text)), err=True)
+    typer.echo(ERASE_LINE + without_ci_commands(printable(text)), err=True)
 
 
 def wrap_to_terminal(text: str, hanging: int = 2) -> str:

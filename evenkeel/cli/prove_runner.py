@@ -24,6 +24,7 @@ from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import prove_text
 from evenkeel.cli.output import exit_on_error, print_stderr, wrap_to_terminal
+from evenkeel.cli.status_line import status_line
 from evenkeel.report import services
 from evenkeel.report.matrix import format_estimate
 from evenkeel.report.plan import describe_action
@@ -75,7 +76,9 @@ def measure(plan_run: PlanRun, writer: RunWriter) -> tuple[int, str]:
         with interrupt.track_signals() as was_interrupted, interrupt.graceful_shutdown(), closing(plan_run):
             plan_run.make_plan()
             _show_plan(plan_run)
-            stop_reason = plan_run.run_faults(was_interrupted, partial(_announce, plan_run), save_result) or stop_reason
+            with status_line():
+                early_end = plan_run.run_faults(was_interrupted, partial(_announce, plan_run), save_result)
+            stop_reason = early_end or stop_reason
             interrupted = was_interrupted()
     except KeyboardInterrupt:
         interrupted = True

@@ -121,7 +121,10 @@ def summary(run: Run, prefix: str) -> str:
     lines = ["", f"{count(len(found.to_fix), 'weakness')}:"] if found.to_fix else ["", "No weakness was confirmed."]
     for number, each in enumerate(found.to_fix, 1):
         lines.append(f"  {number}. {describe_weakness(each, prefix)}")
-        lines += [f"     Measured: {without_namespace(each.evidence, prefix)}.", f"     {remedy(each)}"]
+        lines.append(f"     Measured: {without_namespace(each.evidence, prefix)}.")
+        lines += [f"     Its last new output: {line[:NOTE_WIDTH]}" for line in each.output[-1:]]
+        lines.append(f"     {remedy(each)}")
+    lines += _section("Advice", [describe_weakness(advice, prefix) for advice in found.advice])
     unconfirmed = [f"{describe_weakness(each, prefix)} ({each.evidence}; {each.doubt})" for each in found.unconfirmed]
     lines += _section("Not confirmed", unconfirmed)
     lines += _section(
@@ -135,7 +138,7 @@ def summary(run: Run, prefix: str) -> str:
     lines += ["", f"{faults} made {len(planned.tested)} of {total} tests{tested and ': '}{tested}."]
     lines += [services.summary(run.services, prefix)] if run.services else []
     lines += filter(None, [describe_prometheus(run.experiments)])
-    if run.plan and not run.plan.weaknesses and not any(each.subject.stage for each in planned.tested):
+    if run.plan and not run.plan.weaknesses and not any(each.subject.dependency for each in planned.tested):
         lines.append("No dependency was tested, so a weakness in a call would not have been found.")
     notes = [shorten(without_namespace(note, prefix), NOTE_WIDTH, placeholder=" …") for note in planned.notes]
     lines += _section(services.TITLE, services.untested_lines(run.services, prefix))

@@ -64,6 +64,7 @@ def _plan_cases(found: weaknesses.Weaknesses) -> list[Case]:
     """Return a case for each weakness, and one for everything that was not tested."""
     cases = [_weakness_case(each, Verdict.FAIL) for each in found.to_fix]
     cases += [_weakness_case(each, Verdict.WAIVED, f"Accepted by {each.accepted_by}.") for each in found.accepted]
+    cases += [_weakness_case(advice, Verdict.WAIVED, "This is advice.") for advice in found.advice]
     cases += [_weakness_case(each, Verdict.UNKNOWN, weaknesses.doubt(each)) for each in found.unconfirmed]
     if found.untested:
         cases.append(Case("everything was tested", 0.0, "skipped", message=f"not tested: {'; '.join(found.untested)}"))

@@ -16,6 +16,8 @@ _ACTIONS: Mapping[Scenario | Stage, str] = {
     Stage.GONE: "let a pod of {} vanish",
     Stage.AWAY_AT_START: "start the callers of {} without it",
     Stage.RESTARTED: "restart the prerequisite {}",
+    Stage.CRASH: "crash a container of {}",
+    Stage.DNS: "let DNS fail for {}",
     Scenario.POD: "kill one pod of {}",
     Scenario.ROLLOUT: "roll out {}",
     Scenario.NODE: "cut the power of node {}",
@@ -37,12 +39,12 @@ _WEAKNESSES = {
         "Keep that state in a volume, a shared store or a signed cookie, and don't remove it at shutdown.",
     ),
     WeaknessKind.WORK_LOST: (
-        "Work lost: jobs or writes that were accepted are lost when {service} is disrupted.",
-        "Acknowledge a write only when it is durable, and a job only when it is done.",
+        "Wrong or missing work: accepted jobs or writes fail their check after a fault that disturbs {service}.",
+        "Follow one of those calls, and make it take effect exactly once even if a process or a connection dies.",
     ),
     WeaknessKind.NO_RECOVERY: (
-        "No recovery: {service} stays broken after {dependency} is back.",
-        "Make its client look the name up again, and reconnect, after an error.",
+        "No recovery: {service} stays broken after {event}.",
+        "Find what it keeps from the fault or from before it, and discard that after an error.",
     ),
     WeaknessKind.MISSING_TIMEOUT: (
         "Missing or long timeout: {service} keeps waiting when {dependency} does not respond.",
@@ -101,7 +103,8 @@ def describe_fault(subject: Subject) -> str:
 def describe_weakness(weakness: Weakness, prefix: str = "") -> str:
     """Return one sentence that names the weakness. Names are shown without `prefix`."""
     service, dependency = (name.removeprefix(prefix) for name in (weakness.service, weakness.dependency))
-    return _WEAKNESSES[weakness.kind][0].format(service=service, dependency=dependency or "a dependency")
+    event = f"{dependency} is back" if dependency else "a crash"
+    return _WEAKNESSES[weakness.kind][0].format(service=service, dependency=dependency or "a dependency", event=event)
 
 
 def remedy(weakness: Weakness) -> str:

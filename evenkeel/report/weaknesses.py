@@ -9,7 +9,7 @@ from datetime import timedelta
 from evenkeel.base.result.baseline_line import DEBT_DAYS, baseline_line
 from evenkeel.base.result.matrix import Cell, Row
 from evenkeel.base.result.model import Run, parse_timestamp
-from evenkeel.base.result.plan import PlanResult, Weakness, WeaknessKind
+from evenkeel.base.result.plan import ADVICE, PlanResult, Weakness, WeaknessKind
 from evenkeel.report import plan, services, wording
 
 _RANKS = {
@@ -30,6 +30,7 @@ class Weaknesses:
     run: Run
     to_fix: Sequence[Weakness]  # confirmed and not accepted, the worst first
     accepted: Sequence[Weakness]
+    advice: Sequence[Weakness]
     unconfirmed: Sequence[Weakness]
     notes: Sequence[str]
     untested: Sequence[str]
@@ -39,6 +40,7 @@ class Weaknesses:
         """The lines about everything but `to_fix`, by their title. Titles without lines are left out."""
         remarks: dict[str, Sequence[str]] = {
             "Not confirmed": [f"{with_evidence(each)} {doubt(each)}" for each in self.unconfirmed],
+            "Advice": [with_remedy(weakness) for weakness in self.advice],
             "Accepted": [f"{with_evidence(each)} Accepted by {each.accepted_by}." for each in self.accepted],
             services.TITLE: services.untested_lines(self.run.services),
             UNTESTED_TITLE: self.untested,
@@ -73,11 +75,13 @@ class Weaknesses:
 def of_run(run: Run) -> Weaknesses:
     """Return the weaknesses of a run. Those of one rank keep their order."""
     planned = run.plan or PlanResult()
-    confirmed = sorted(planned.weaknesses, key=lambda each: _RANKS.get(each.kind, 0))
+    confirmed = sorted(planned.weaknesses, key=lambda found: (not found.is_incurable, _RANKS.get(found.kind, 0)))
+    harmful = {found.key for found in confirmed if found.accepted_by != ADVICE}
     return Weaknesses(
         run,
         to_fix=[each for each in confirmed if not each.accepted_by],
-        accepted=[each for each in confirmed if each.accepted_by],
+        accepted=[each for each in confirmed if each.accepted_by not in ("", ADVICE)],
+        advice=[found for found in confirmed if found.key not in harmful],
         unconfirmed=planned.unconfirmed,
         notes=planned.notes,
         untested=[*planned.gaps, *plan.untested_lines(planned.untested)],

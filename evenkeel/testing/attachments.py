@@ -10,14 +10,12 @@ import msgspec
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.result.model import Experiment, parse_timestamp
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.history.pod_output import MAX_LINES, TIMEOUT_S, logs
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource_path
 
-MAX_LINES = 200  # the newest of each attachment
-MAX_LOG_BYTES = 100_000
 MAX_PODS = 10
-TIMEOUT_S = 3.0
 _MARGIN = timedelta(seconds=2)  # Events have whole seconds, by the clocks of other machines
 
 
@@ -54,7 +52,7 @@ def read(run: ExperimentRun, result: Experiment, *, with_logs: bool) -> dict[str
     if with_logs:
         try:
             for pod in _pods(run):
-                texts.update(_logs(run, pod, start))
+                texts.update(logs(run.context.rest, pod, {"sinceTime": f"{start:%Y-%m-%dT%H:%M:%SZ}"}))
         except ClusterError as error:
             texts["Logs"] = f"not read: {error}"
     return {title: redact.lines(text) for title, text in texts.items() if text}
@@ -92,22 +90,3 @@ def _pods(run: ExperimentRun) -> list[Pod]:
     others = [pod for app in context.applications for pod in context.about(app).app_pods()]
     pods = [*filter(None, hit), *sorted(others, key=lambda pod: pod.ready)]
     return list({(pod.namespace, pod.name): pod for pod in pods}.values())[:MAX_PODS]
-
-
-def _logs(run: ExperimentRun, pod: Pod, start: datetime) -> Iterator[tuple[str, str]]:
-    path = resource_path("pods", pod.namespace, pod.name, "log")
-    restarted = {status.name for status in pod.status.container_statuses or () if status.restart_count}
-    for container in pod.spec.containers or ():
-        for previous in (True, False) if container.name in restarted else (False,):
-            query: dict[str, str | int] = {
-                "container": container.name,
-                "previous": str(previous).lower(),
-                "sinceTime": f"{start:%Y-%m-%dT%H:%M:%SZ}",
-                "tailLines": MAX_LINES,
-                "limitBytes": MAX_LOG_BYTES,
-            }
-            try:
-                text = run.context.rest.request("GET", path, query, timeout_s=TIMEOUT_S).decode(errors="replace")
-            except ClusterError as error:
-                text = f"not read: {error}"
-            yield f"{'Previous log' if previous else 'Log'} of {pod.namespace}/{pod.name}, {container.name}", text

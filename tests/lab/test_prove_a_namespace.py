@@ -21,7 +21,7 @@ from tests.lab.example import kubectl
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="prove")]
 
-TIME_S = 1800
+TIME_S = 2400
 PLANTED = {
     (WeaknessKind.HIDDEN_DEPENDENCY, "store/checkout", "store/tax"),
     (WeaknessKind.MISSING_TIMEOUT, "store/frontend", "store/recommendations"),
@@ -59,14 +59,14 @@ def test_one_command_names_exactly_the_planted_weaknesses_with_shared_faults(
     monkeypatch.setenv("COLUMNS", "80")
     policy = shutil.copy(POLICY, tmp_path)  # the measured dependencies are written beside it
     with team.broken_workload(lab, "store"):
-        result = evenkeel("prove", "-n", "store", "--cluster=lab", f"--policy={policy}", *CONSENT)
+        result = evenkeel("prove", "-n", "store", "--cluster=lab", f"--policy={policy}", f"--time={TIME_S}s", *CONSENT)
     output = result.stdout + result.stderr
     run = model.decode((tmp_path / "runs" / "latest" / "run.json").read_bytes())
     assert run.plan is not None
     assert {(each.kind, each.service, each.dependency) for each in run.plan.weaknesses} == expected, output
     assert len(measurements.read(tmp_path / measurements.FILE_NAME)) == DEPENDENCY_COUNT, output
     tested = Counter(each.subject.column for each in run.plan.tested)
-    assert set(tested) >= {"dependency", "pod", "rollout", "node", "drain"}, output
+    assert set(tested) >= {"dependency", "pod", "rollout", "crash", "node", "drain"}, output
     assert min(tested["pod"], tested["rollout"]) > SERVICE_COUNT / 2, output
     assert 2 * len(run.experiments) <= len(run.plan.tested), output
     summary = " ".join(result.stdout.split())

@@ -15,6 +15,7 @@ from tests.lab.incidents.proving import failed_tests, prove
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="incidents")]
 
+NEEDS_SHELL = "dependency-block|dependency-delay|pod-cut-off|container-kill|dns-failure"
 GROUPS = {  # two cores carry about five cases
     "calls": (
         "liveness-checks-shared-cache",
@@ -25,31 +26,37 @@ GROUPS = {  # two cores carry about five cases
         "ready-before-warm-up",
     ),
     "clients": ("haproxy-hard-stop", "logins-kept-in-memory", "no-timeout-after-node-loss", "worker-loses-job"),
+    "state": (
+        "boot-migration-locks-table",
+        "failed-lookup-cached",
+        "signing-keys-not-refetched",
+        "socket-left-after-kill",
+    ),
 }
+SCENARIOS = {"calls": "dependency,pod,rollout", "clients": "dependency,pod,rollout", "state": "rollout,crash,dns"}
 
 
 def failed_with_least_rights(lab: Lab, directory: Path, tests: Collection[Path], disruptor: list[str]) -> set[str]:
     """Run the generated tests with the role `edit`, except those whose fault needs a shell on the nodes."""
-    on_nodes = [file for file in tests if re.search("dependency-block|dependency-delay|pod-cut-off", file.read_text())]
+    on_nodes = [file for file in tests if re.search(NEEDS_SHELL, file.read_text())]
     with team.editor(lab, incidents.NAMESPACE, directory) as editor:
         failed = failed_tests(directory, [file for file in tests if file not in on_nodes], team.options(editor))
     return failed | failed_tests(directory, on_nodes, disruptor)
 
 
-@pytest.mark.parametrize("cases", GROUPS.values(), ids=GROUPS)
-def test_only_the_broken_variants_have_their_weakness_and_fail_its_test(
-    lab: Lab, tmp_path: Path, cases: Collection[str]
-) -> None:
+@pytest.mark.parametrize("group", GROUPS)
+def test_only_the_broken_variants_have_their_weakness_and_fail_its_test(lab: Lab, tmp_path: Path, group: str) -> None:
+    cases = GROUPS[group]
     causes = {CAUSES[case] for case in cases}
     in_both = {IN_BOTH_VARIANTS[case] for case in cases if case in IN_BOTH_VARIANTS}
     broken, fixed = tmp_path / "broken", tmp_path / "fixed"
     with incidents.installed(lab, cases, "broken"), team.disruptor(lab, incidents.NAMESPACE, tmp_path) as account:
-        proof = prove(broken, cases, account=account)
+        proof = prove(broken, cases, SCENARIOS[group], account=account)
         assert (proof.code, set(proof.confirmed)) == (1, causes | in_both), proof.output
         tests = [broken / "run" / proof.confirmed[cause].test_file for cause in sorted(causes)]
         assert failed_with_least_rights(lab, broken, tests, account) == {file.stem for file in tests}
     with incidents.installed(lab, cases, "fixed"), team.disruptor(lab, incidents.NAMESPACE, tmp_path) as account:
-        proof = prove(fixed, cases, account=account)
+        proof = prove(fixed, cases, SCENARIOS[group], account=account)
         assert set(proof.confirmed) == in_both, proof.output
         assert failed_with_least_rights(lab, fixed, tests, account) == set()
 

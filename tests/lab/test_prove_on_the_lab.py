@@ -39,7 +39,7 @@ def test_measured_pod_failure_matches_the_estimate(
     assert result.exit_code in (0, 1), result.output
     [line] = [line.split() for line in result.stdout.splitlines() if line.startswith("pod")]
     assert (line[:2], line[-2:]) == (["pod", "ok"], ["as", "estimated"]), line
-    assert "observing the recovery" in result.stderr
+    assert "fault 1: " in result.stderr
     assert (tmp_path / "report.html").is_file()
 
 

@@ -129,6 +129,7 @@ class Staging:
         command = ["timeout", str(TIMEOUT_S), sys.executable, "-um", "evenkeel", "prove", *arguments, *self.options]
         command += ["--policy=policy.yaml", "--run-dir=run"]
         environment = os.environ | {"COLUMNS": "80", "EVENKEEL_STATE": str(self.directory / "state")}
+        environment["EVENKEEL_LOG_PHASES"] = "1"
         log = directory / "output.txt"
         with (
             log.open("w", buffering=1) as output,

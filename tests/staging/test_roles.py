@@ -85,7 +85,7 @@ def test_the_role_that_edit_is_told_to_ask_for_allows_every_request(shop: Stagin
     shop.use_printed_role(options)
     request_log.unlink()
     assert "cluster role" not in shop.prove(f"-n{shop.name}", "--accept-outage", "--dry-run").output
-    done = shop.prove(f"-n{shop.name}", "--scenario=dependency", *CONSENT, policy={"nodes": {"shell": "pod"}})
+    done = shop.prove(f"-n{shop.name}", "--scenario=dependency,crash,dns", *CONSENT, policy={"nodes": {"shell": "pod"}})
     assert forbidden(request_log) == set()
     assert {test.subject.stage for test in done.run.plan.tested} == set(Stage) - {Stage.RESTARTED}, done.output
 

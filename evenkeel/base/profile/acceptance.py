@@ -25,12 +25,13 @@ class Acceptance(Struct, frozen=True):
     recorded: baseline.Baseline = baseline.EMPTY
     environment: str = ""
     today: date = date.min
+    accepts_advice: bool = False
 
     @classmethod
     def of(cls, profile: Profile, today: date, environment: str = "") -> Acceptance:
         """Read the policy's baseline. Raises `ProfileError` if it is unreadable or invalid."""
         recorded = baseline.read(Path(profile.baseline)) if profile.baseline else baseline.EMPTY
-        return cls(profile.waivers, recorded, environment, today)
+        return cls(profile.waivers, recorded, environment, today, not profile.fail_on_advice)
 
     @property
     def debt(self) -> baseline.Debt:

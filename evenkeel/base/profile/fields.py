@@ -575,6 +575,12 @@ class Profile(Section, frozen=True):
     journeys: tuple[str, ...] = ()
     """Python functions or pytest tests that are called throughout a fault, as PATH::NAME with PATH relative to the
     policy. An audit never imports or runs them."""
+    fail_on_advice: bool = False
+    """Whether `evenkeel prove` also fails for an undeclared dependency, a start that waits for one, or a long
+    timeout."""
+    quote_logs: bool = True
+    """Whether a weakness quotes a few new log lines and Events of its service. What looks like a credential is hidden,
+    but other private data is not."""
     objectives: tuple[Objective, ...] = ()
     inside: tuple[InClusterProbeKind, ...] = get_args(InClusterProbeKind)
     """The kinds of target that Evenkeel's pods probe inside the cluster during a fault. Empty disables the pods."""

@@ -12,24 +12,29 @@ from evenkeel.base.result.base_types import Timestamp, Verdict
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.services import ServiceResult
 
+ADVICE = "advice"
+"""The `accepted_by` of a design choice that harms no request beyond the fault itself."""
+
 
 class Stage(StrEnum):
-    """What happens to a dependency, as its caller sees it."""
+    """A fault that has no column in the failure matrix. All but the last two happen to a dependency of the service."""
 
     SILENT = "silent"  # its packets are dropped, and then its connections are reset
     SLOW = "slow"
     GONE = "gone"  # a pod disappears without closing its connections, and its replacement has another address
     AWAY_AT_START = "away-at-start"  # its Service has no endpoint while a pod of the caller starts
     RESTARTED = "restarted"  # in the place of `gone` for a prerequisite on kind: its container restarts in its pod
+    CRASH = "crash"  # a container of the service is killed without warning, and restarts in its pod
+    DNS = "dns"  # the pods of the service get no response to their lookups
 
 
 class Subject(Struct, frozen=True, omit_defaults=True):
-    """A cell of the failure matrix, or one stage of a dependency of a service."""
+    """A cell of the failure matrix, or a further fault on a service or its dependency."""
 
     service: Annotated[str, Meta(examples=["shop/cart"])]
-    scenario: Annotated[Scenario | None, Meta(description="null: it is a dependency")] = None
+    scenario: Annotated[Scenario | None, Meta(description="null: it has a `stage`")] = None
     dependency: Annotated[str, Meta(description="what the service calls", examples=["shop/db"])] = ""
-    stage: Annotated[Stage | None, Meta(description="what happens to the dependency")] = None
+    stage: Annotated[Stage | None, Meta(description="what happens to the dependency, or else to the service")] = None
 
     @property
     def kind(self) -> Scenario | Stage:
@@ -39,6 +44,8 @@ class Subject(Struct, frozen=True, omit_defaults=True):
     @property
     def column(self) -> str:
         """The name that selects it in `--scenario`."""
+        if self.stage and not self.dependency:
+            return self.stage.value
         return "dependency" if self.scenario is None else self.scenario.label
 
     def __str__(self) -> str:
@@ -104,13 +111,16 @@ class Weakness(Struct, frozen=True, omit_defaults=True):
     fault: Annotated[str, Meta(description="what reveals it", examples=["roll out shop/cart"])] = ""
     experiments: Annotated[list[int], Meta(description="the indexes in `experiments` of those that showed it")] = []
     doubt: Annotated[str, Meta(description="why it is not confirmed")] = ""
-    accepted_by: Annotated[str, Meta(description="a waiver or the baseline, if one accepts it")] = ""
+    accepted_by: Annotated[str, Meta(description="a waiver, the baseline or `advice`, if it fails no run")] = ""
     test_file: Annotated[str, Meta(description="the path of its test, relative to run.json")] = ""
     test: Annotated[str, Meta(description="the content of that file, which fails until the weakness is fixed")] = ""
     outages: Annotated[
         dict[str, float | None],
         Meta(description="for `limit-exceeded`, the seconds in each scenario; null: it did not end"),
     ] = {}
+    timeline: Annotated[list[str], Meta(description="what the pods and the calls did in one of its faults")] = []
+    output: Annotated[list[str], Meta(description="the Events and log lines that were new then, redacted")] = []
+    is_incurable: Annotated[bool, Meta(description="no restart cured it, so its fault was not repeated")] = False
 
     def outage_s(self, scenario: str) -> float:
         """Return the length of its outage in a scenario: 0 without one, and infinite if that did not end by itself."""

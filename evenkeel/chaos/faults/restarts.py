@@ -14,6 +14,8 @@ from evenkeel.chaos.history.observer import PODS, STATIC_PODS, AppPod, Change, S
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import ContainerStatus
 
+RESTART_OBJECTIVE = "restart"
+
 PodState = AppPod | StaticPod
 """The state of a pod in one poll."""
 
@@ -49,7 +51,7 @@ def static_pod_steps(observation: Observation) -> list[Step]:
     """
     changes = observation.changes_to(f"static/{observation.victim.name}")
     not_ready, restarted, ready = _steps(observation, [(c.at, c.old, c.new) for c in changes if c.old and c.new])
-    return [not_ready, replace(restarted, poller=STATIC_PODS, objective="restart", timed=False), ready]
+    return [not_ready, replace(restarted, poller=STATIC_PODS, objective=RESTART_OBJECTIVE, timed=False), ready]
 
 
 def app_pod_steps(observation: Observation) -> list[Step]:
@@ -71,7 +73,7 @@ def _pod_steps(observation: Observation) -> list[Step]:
         if old and new:
             transitions.append((change.at, old, new))
     not_ready, restarted, ready = _steps(observation, transitions)
-    return [not_ready, restarted, replace(ready, poller=PODS, objective="restart")]
+    return [not_ready, restarted, replace(ready, poller=PODS, objective=RESTART_OBJECTIVE)]
 
 
 def _steps(

@@ -31,6 +31,7 @@ MOST = 0.8  # of the failures must fit a cause
 FAILING_SHARE = 0.2  # of the requests, for a service to count as needing its dependency
 SLOW_START = 2  # a pod that needs over this many times its usual start counts as unable to start
 FAINT = 10  # fewer failures may be noise that the baseline was too short to show
+DNS = "DNS"  # as the dependency of a weakness
 _RESPONSES = (Outcome.STATUS, Outcome.CONTENT, Outcome.NOT_SERVING, Outcome.OK)  # a pod was reached, and responded
 _PLANNED = (Scenario.ROLLOUT, Scenario.DRAIN)
 
@@ -96,30 +97,54 @@ class _View:
     def _summary(self, requests: Requests) -> str:
         return summary(requests, self.trial.failures(requests), self.trial.calls(requests))
 
-    def _lost_work(self, service: str) -> Iterator[Sighting]:
-        for requests in self.trial.requests:
-            if (work := self.trial.work.get(requests.name)) and work.lost and not work.problem:
-                evidence = f"{work.lost} of {work.accepted} accepted calls of {requests.name} never passed their check"
-                yield self._sighting(Kind.WORK_LOST, (service, ""), evidence, requests, is_faint=False)
+    def _wrong_work(self, journey: Requests) -> str:
+        """Describe the accepted calls whose check does not hold. Only its message can say what is wrong with them."""
+        work = self.trial.work.get(journey.name)
+        if work is None or not work.lost or work.problem:
+            return ""
+        detail = f" ({work.failure})" if work.failure else ""
+        return f"{work.lost} of {work.accepted} accepted calls of {journey.name} never passed their check{detail}"
 
-    def _stalled(self, service: str, dependency: str) -> Iterator[Sighting]:
-        for journey in (each for each in self.trial.requests if self.trial.resumed.get(each.name) == service):
-            evidence = f"even new work of {journey.name} was not done after the fault was over; a restart cured it"
-            yield self._sighting(Kind.NO_RECOVERY, (service, dependency), evidence, journey, is_stalled=True)
+    def _lost_work(self, service: str) -> Iterator[Sighting]:
+        for journey in self.trial.requests:
+            if (evidence := self._wrong_work(journey)) and (
+                journey.is_failing or journey.name not in self.trial.resumed
+            ):
+                yield self._sighting(Kind.WORK_LOST, (service, ""), evidence, journey, is_faint=False)
+
+    def _cured_journeys(self, service: str, dependency: str) -> Iterator[Sighting]:
+        """Yield the journeys that only a restart of `service` has cured, which shows where the bad state was."""
+        trial = self.trial
+        for journey in (requests for requests in trial.requests if trial.resumed.get(requests.name) == service):
+            kind, names = Kind.NO_RECOVERY, (service, dependency)
+            if journey.is_failing:
+                symptom = self._still_failing(journey)
+            elif wrong := self._wrong_work(journey):
+                kind, names, symptom = Kind.WORK_LOST, (service, ""), f"{wrong}, nor did new ones"
+            else:
+                symptom = f"even new work of {journey.name} was not done after the fault was over"
+            sighting = self._sighting(kind, names, f"{symptom}; a restart of {service} cured it", journey)
+            rivals = sighting.rivals & self.application.suspects(trial.fault, service)
+            yield replace(sighting, lasts=journey.is_failing, is_stalled=not journey.is_failing, rivals=rivals)
+
+    def _still_failing(self, requests: Requests | None) -> str:
+        trial = self.trial
+        latest = trial.failures(requests)[-FAINT:] if requests else []  # the earlier ones are due to the fault itself
+        what = f"{requests.label} still failed ({_usual_error(latest)})" if requests else "a pod was not Ready"
+        return f"{what} {trial.ended - trial.healthy:.0f} s after the fault was over"
 
     def _lasting(self, service: str, dependency: str, hit: str) -> Iterator[Sighting]:
         """Yield why `service` still failed at the end. One that came back with a service that it calls is left out."""
         trial = self.trial
-        if dependency:
-            yield from self._stalled(service, dependency)
+        if dependency or trial.fault.kind is Stage.CRASH:
+            yield from self._cured_journeys(service, dependency)
         is_root = service in trial.restarted or self.application.is_root(service, trial.failing)
         if service not in trial.failing or not is_root:
             return
         requests = next((each for each in trial.of([service]) if each.is_failing), None)
-        what = f"{requests.label} still failed ({_usual_error(trial.failures(requests))})" if requests else "not Ready"
-        evidence = f"{what} {trial.ended - trial.healthy:.0f} s after the fault was over"
+        evidence = self._still_failing(requests)
         cure = f"; a restart of {trial.cured_by[service]} cured it" if service in trial.cured_by else ""
-        if service == hit and not dependency:
+        if service == hit and not dependency and trial.fault.kind is not Stage.CRASH:
             yield self._sighting(Kind.FAILED_REQUESTS, (hit, ""), evidence + cure, requests, lasts=True)
         elif not trial.restarted.get(service, True):
             kind = Kind.FAILED_REQUESTS if service == hit else Kind.STATE_LOST
@@ -160,13 +185,13 @@ class _Workload(_View):
 
     def sightings(self) -> Iterator[Sighting]:
         trial, application = self.trial, self.application
-        yield from self._lasting(self.name, "", self.name)
+        yield from self._lasting(self.name, DNS if trial.fault.kind is Stage.DNS else "", self.name)
         yield from self._lasting_callers(self.name, {self.name})
         if trial.fault.scenario is None or trial.fault.scenario.traits.hits_one_workload:
             yield from self._lost_work(self.name)
         broken = {each for service in (*trial.failing, *trial.restarted) for each in application.callers_of(service)}
         reaching = [*trial.of([self.name]), *trial.of(application.callers_of(self.name) - {self.name})]
-        reaching += [each for each in trial.requests if each.is_users and not broken]
+        reaching += [each for each in trial.requests if each.is_users and not broken and each.name not in trial.resumed]
         disturbed = [each for each in reaching if each.service not in broken and trial.failures(each)]
         disturbed = [each for each in disturbed if not self._has_other_cause(each)]
         sessions = [each for each in disturbed if self._lost_session(each)]
@@ -207,6 +232,12 @@ class _Workload(_View):
                 return
         if kind not in _PLANNED or self.application.services[self.name].replicas < 2 or not disturbed:
             return
+        failed = [call for requests in disturbed for call in self.trial.failures(requests)]
+        on_serving = [call for call in failed if not any(self._may_have_reached(pod, call) for pod in self._stopped)]
+        if len(on_serving) >= MIN_CALLS and _mostly(failed, self._was_rejected_during_start):
+            evidence = f"{self._summary(disturbed[0])} on pods that were Ready, while a new pod was starting"
+            yield self._sighting(Kind.FAILED_REQUESTS, names, evidence, disturbed[0])
+            return
         for requests in disturbed:
             if _mostly(self.trial.failures(requests), partial(self._is_cut, requests)):
                 evidence = f"{self._summary(requests)} while an old pod was stopping"
@@ -217,6 +248,12 @@ class _Workload(_View):
             yield self._sighting(Kind.READY_TOO_EARLY, names, evidence, disturbed[0])
             return
         yield self._sighting(Kind.FAILED_REQUESTS, names, self._summary(disturbed[0]), disturbed[0])
+
+    def _was_rejected_during_start(self, call: Call) -> bool:
+        """Return whether a pod gave an error response while another one started, which may have disturbed it."""
+        starts = ((pod.created, min([*pod.ready, pod.deleted])) for pod in self.trial.new_pods(self.name))
+        is_during_start = any(created <= call.start <= ready for created, ready in starts)
+        return is_during_start and outcome(call) in (Outcome.STATUS, Outcome.CONTENT)
 
     def _is_cold_start(self, call: Call) -> bool:
         """Return whether a response was right but late, and among the first that a new pod can have given."""
@@ -243,7 +280,9 @@ class _Workload(_View):
         # An address that a resolver has cached, or that no longer exists, is not the new pod's doing.
         reached = _RESPONSES if is_by_name(requests.target) else (*_RESPONSES, Outcome.REFUSED, Outcome.CLOSED)
         failed = [call for call in self.trial.failures(requests) if self._latest_start(call) > -inf]
-        if not any(call.start - self._latest_start(call) <= 2 * PROPAGATION_S for call in failed):
+        begins_when_ready = any(call.start - self._latest_start(call) <= 2 * PROPAGATION_S for call in failed)
+        rejected = [call for call in failed if outcome(call) is not Outcome.OK]
+        if not begins_when_ready or (rejected and all(map(self._was_rejected_during_start, rejected))):
             return []
         return [
             call
@@ -337,13 +376,15 @@ class _Caller(_View):
         until = self._first_trouble(caller) - PROPAGATION_S
         if requests := next(filter(None, (hanging(trial, each, until) for each in witnesses)), None):
             evidence = f"{requests.label} got no response within {HANG_S:g} s"
-            yield self._sighting(Kind.MISSING_TIMEOUT, self._names, evidence, requests, error=ERRORS[Outcome.TIMEOUT])
+            yield self._sighting(
+                Kind.MISSING_TIMEOUT, self._names, evidence, requests, error=ERRORS[Outcome.TIMEOUT], is_advice=True
+            )
         elif requests := _falling_back_late(trial, caller, until):
             evidence = f"{self._summary(requests)}, although their responses were right"
             yield self._sighting(Kind.SLOW_FALLBACK, self._names, evidence, requests)
             return
         if not (self.call.expected or is_explained) and (requests := needing(trial, self.call.caller)):
-            yield self._sighting(Kind.HIDDEN_DEPENDENCY, self._names, self._summary(requests), requests)
+            yield self._sighting(Kind.HIDDEN_DEPENDENCY, self._names, self._summary(requests), requests, is_advice=True)
 
     def _of_start(self) -> Iterator[Sighting]:
         trial = self.trial
@@ -357,7 +398,7 @@ class _Caller(_View):
             f"a new pod {how} in {trial.lifted - pod.created:.0f} s, and started once the dependency was back; "
             f"running pods serve {self.call.serves} without it"
         )
-        yield self._sighting(Kind.COUPLED_START, self._names, evidence)
+        yield self._sighting(Kind.COUPLED_START, self._names, evidence, is_advice=True)
 
 
 def started_without(trial: Trial, application: Application, call: model.Call) -> list[PodLife]:

@@ -78,3 +78,12 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
                 is_faint=True,
                 rivals=application.suspects(fault, "") - {target},
             )
+
+
+def is_incurable(trial: Trial, application: Application, sighting: Sighting) -> bool:
+    """Return whether no repair has helped, while the control group has worked throughout. Nothing can repeat that."""
+    broken = sighting.requests.service if sighting.requests else sighting.weakness.service
+    if not sighting.lasts or broken not in trial.incurable or broken in trial.unsteady:
+        return False
+    group = members(trial, application)
+    return bool(group) and not any(map(trial.failures, group))

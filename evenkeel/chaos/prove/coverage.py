@@ -46,6 +46,8 @@ def omission(
     relevant = _reaching(application, trial, subject)
     is_defined = any(each.is_users or each.is_defined for each in relevant)
     if trial.fault.target_of(subject) in trial.unused:
+        if subject.stage is Stage.DNS:
+            return Untested(subject, Omission.UNSUPPORTED, "it looked up no name during the fault")
         if application.call(subject).to_pods:
             return Untested(subject, Omission.UNSUPPORTED, "no call to its pods went to a port of its Service")
         is_missed = is_defined and subject.stage is Stage.SILENT  # a caller that only receives has nothing to delay
@@ -85,9 +87,14 @@ def omission(
     reasons += filter(None, doubts if subject.stage or is_probed else ())
     if reasons:
         return Untested(subject, Omission.NOT_MEASURED, reasons[0])
-    is_seen = any(each.is_real for each in relevant) or (subject.scenario is not None and bool(relevant))
+    is_seen = any(each.is_real for each in relevant) or (_stops_pods(subject) and bool(relevant))
     has_own_probes = any(target.kind == "app" for target in result.targets) and trial.fault.hits_nodes
     return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)
+
+
+def _stops_pods(subject: Subject) -> bool:
+    """Even a health check notices these faults."""
+    return subject.scenario is not None or subject.stage is Stage.CRASH
 
 
 def _ended_by_rollback(trial: Trial) -> list[str]:
@@ -124,6 +131,13 @@ def _worst_case_s(trial: Trial, requests: Requests) -> float:
     return max(outage.longest, outage.proven_s)
 
 
+def was_masked(application: Application, trial: Trial, subject: Subject) -> bool:
+    """Return whether only other targets of the fault have broken a journey, which then showed nothing of this one."""
+    if len(trial.fault.targets) == 1 or not trial.resumed:
+        return False
+    return application.affected(trial.fault, trial.fault.target_of(subject)).isdisjoint(trial.resumed.values())
+
+
 def may_have_been_idle(application: Application, trial: Trial, subject: Subject) -> bool:
     """Return whether a call may be unused only because the same fault kept requests or jobs from its caller."""
     is_unused = len(trial.fault.targets) > 1 and trial.fault.target_of(subject) in trial.unused
@@ -141,11 +155,11 @@ def caveats(application: Application, trial: Trial, subject: Subject) -> Iterato
         yield Caveat.OTHER_SERVICES
     if 0 < len({urlsplit(each.target.url).port for each in trial.of([subject.service]) if each.target}) < service.ports:
         yield Caveat.OTHER_PORTS
-    if subject.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service):
+    if subject.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service, Stage.SILENT):
         yield Caveat.PROBE_NOT_AWAITED
-    if subject.stage and len(possible_aliases(application, subject)) > 1:
+    if subject.dependency and len(possible_aliases(application, subject)) > 1:
         yield Caveat.SHARED_PORT
-    if subject.scenario is Scenario.POD:
+    if subject.scenario is Scenario.POD and not application.is_whole:
         yield Caveat.NO_CRASH
     if any(map(trial.unmeasured, trial.requests)):
         yield Caveat.RELAY_INTERRUPTED

@@ -9,7 +9,7 @@ from math import inf
 
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import Stage, Subject
-from evenkeel.chaos.prove.model import Application, PlannedFault, Service
+from evenkeel.chaos.prove.model import Application, Kind, PlannedFault, Service
 from evenkeel.chaos.prove.trial import STEADY_S
 from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S
 
@@ -52,11 +52,13 @@ def with_duration(application: Application, fault: PlannedFault, slowdown: float
     return replace(fault, outage_s=outage_s, recovery_s=recovery_s, seconds=seconds)
 
 
-def hold_s(caller: Service) -> float:
+def hold_s(caller: Service, kind: Kind) -> float:
     """Return for how long a call is slow or silent: until each probe of the caller can have failed.
 
-    A probe that needs more than `MAX_HOLD_S` for that is not waited for.
+    A probe that needs more than `MAX_HOLD_S` for that is not waited for. DNS fails until caches have expired.
     """
+    if kind is Stage.DNS:
+        return DNS_CACHE_S + PROBE_MARGIN_S
     holds_s = (probe_s + PROBE_MARGIN_S for probe_s in caller.probes_s)
     return max([MIN_HOLD_S, *(each for each in holds_s if each <= MAX_HOLD_S)])
 
@@ -86,7 +88,7 @@ def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
     """Return the services that are known not to recover from the fault."""
     if fault.kind in (Stage.SILENT, Stage.RESTARTED):
         return {subject.service for subject in fault.subjects if application.call(subject).breaks_caller}
-    if fault.kind in (Stage.SLOW, Stage.AWAY_AT_START):
+    if fault.kind in (Stage.SLOW, Stage.AWAY_AT_START, Stage.DNS):
         return set()
     hit = {name for target in fault.targets for name in application.origins(fault, target)}
     return {call.caller for call in application.calls if call.breaks_caller and call.dependency in hit}
@@ -109,8 +111,8 @@ def _outages_s(application: Application, fault: PlannedFault) -> list[float | No
 
 def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> tuple[float, float]:
     callers = [application.services[subject.service] for subject in fault.subjects]
-    if fault.kind in (Stage.SILENT, Stage.SLOW):
-        return max(map(hold_s, callers)), 2.0
+    if fault.procedure.is_held:
+        return max(hold_s(caller, fault.kind) for caller in callers), 2.0
     if fault.kind is Stage.AWAY_AT_START:
         patches_s = withdrawal_s(application, application.called_services(fault)) + 2.0 * len(fault.targets)
         return max(_away_s(application, subject) for subject in fault.subjects), patches_s
@@ -120,7 +122,7 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
     outage_s = max((seconds for seconds in outages_s if seconds is not None), default=0.0)
     hit = [application.services[name] for target in fault.targets for name in application.origins(fault, target)]
     start_s = max((service.start_s for service in hit), default=0.0)
-    if fault.kind is Scenario.POD:
+    if fault.kind in (Scenario.POD, Stage.CRASH):
         return max(outage_s, start_s), 0.0
     if fault.kind is Stage.GONE:
         return max(MIN_OBSERVATION_S, start_s), 2.0 * len(fault.targets)

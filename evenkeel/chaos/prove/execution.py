@@ -27,12 +27,13 @@ from evenkeel.chaos.experiment.block_clients import BlockClients, ClusterProbes,
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import metrics, own_traffic
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
-from evenkeel.chaos.faults.network import edge_filters
+from evenkeel.chaos.faults.network import dns_failure, edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.prove import control_group, durations, experiments, services
+from evenkeel.chaos.prove import causes, control_group, durations, experiments, services
 from evenkeel.chaos.prove.durations import LONG_BASELINE_S, RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.eviction_wait import EvictionWait
+from evenkeel.chaos.prove.evidence import OutputReader
 from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.fault_history import has_lasting_damage
 from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
@@ -85,6 +86,7 @@ class Executor:
 
     traffic: Traffic
     repairer: Repairer
+    output: OutputReader | None = None
 
     def run(
         self,
@@ -112,6 +114,8 @@ class Executor:
                 self._require_clients(application, application.clients, fault, steady)
             application = replace(application, failing=frozenset(self.repairer.broken))
             kills = self._liveness_kills(application)
+            if self.output:
+                self.output.note_baseline(application)
             blocks, unused = self._inject(application, fault, settings, remaining_s)
             if self.repairer.was_interrupted():
                 return blocks, None
@@ -139,7 +143,11 @@ class Executor:
                 cpu_wait=starvation.cpu_wait_since(blocks[0].history.cluster.cpu_usage, times.injected),
             )
         blocks[0].verify_recovery(max_wait_s=0 if has_lasting_damage(application, trial) else metrics.MAX_SCRAPE_WAIT_S)
-        return blocks, self.repair(application, trial)
+        output = self.output.read(application, trial) if self.output else {}
+        if (repaired := self.repair(application, trial)) is None:
+            return blocks, None
+        suspects = {sighting.weakness.service for sighting in causes.diagnose(repaired, application)}
+        return blocks, replace(repaired, output={name: output[name] for name in suspects & output.keys()})
 
     def repair(self, application: Application, trial: Trial) -> Trial | None:
         """Learn the noise from a trial, and repair its damage. Return it with what has helped, unless interrupted."""
@@ -166,8 +174,8 @@ class Executor:
             raise UnmeasuredError(subjects)
 
     def _liveness_kills(self, application: Application) -> Counter[str]:
-        namespaces = {name.partition("/")[0] for name in application.services}
-        return sum((pod_lives.liveness_kills(self.traffic.context.rest, each) for each in namespaces), Counter())
+        rest = self.traffic.context.rest
+        return sum((pod_lives.liveness_kills(rest, namespace) for namespace in application.namespaces), Counter())
 
     def _baseline(self, application: Application, *, long: bool) -> set[str]:
         """Wait for an undisturbed application, and return the names of the clients whose calls succeed."""
@@ -205,9 +213,9 @@ class Executor:
                 if fault.kind is Stage.AWAY_AT_START and block is blocks[-1]:
                     self._wait_until_unreachable(block, application, application.called_services(fault))
                 block.start()
-            if fault.kind in (Stage.SILENT, Stage.SLOW):
+            if fault.procedure.is_held:
                 _hold(block, block.run.times.injection_finished + fault.recovery_s)
-                unused = _unused(block, fault)
+                unused = _unused(block, fault, self.traffic.pods())
             else:
                 block.wait_for_recovery(skip_wait)
                 if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or block.clients.has_limits):
@@ -298,8 +306,11 @@ def _hold(block: Block, until: float) -> None:
         block.run.monitor.check()
 
 
-def _unused(block: Block, fault: PlannedFault) -> list[str]:
+def _unused(block: Block, fault: PlannedFault, pods: Sequence[pod_lives.PodLife]) -> list[str]:
     with suppress(ClusterError):
+        if fault.kind is Stage.DNS:
+            dropped = dns_failure.dropped_responses(block.run.context, block.run.victim)
+            return sorted(set(fault.targets).difference(*(pod.services for pod in pods if dropped.get(pod.uid))))
         states = edge_filters.read_states(block.run.context, block.run.victim)
         return [target for number, target in enumerate(fault.targets) if not edge_filters.hit_packets(states, number)]
     return []

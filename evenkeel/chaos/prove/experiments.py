@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from math import inf
 from typing import NamedTuple
 
@@ -18,13 +17,11 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.changes.patch import NamedObject, Patch
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.faults.network.dependency_block import RESET_TARGET
 from evenkeel.chaos.faults.network.edge_resolution import is_ip_address
-from evenkeel.chaos.faults.network.pod_cut_off import DELETED_TARGET
-from evenkeel.chaos.faults.pod_deletion import GRACEFUL_DELETE_TARGET
 from evenkeel.chaos.prove import durations
 from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S
 from evenkeel.chaos.prove.model import Application, Kind, PlannedFault
+from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits
 from evenkeel.kube.rest import Rest
 
 MAX_PROBED_SERVICES = 30  # each has up to two routes, and a probe pod has at most 64 targets
@@ -32,20 +29,6 @@ OBSERVATION_FACTOR = 2.0  # over the estimate, so that a recovery which refutes 
 CALLER_HEALTHY_WITHIN_S = 60.0  # for a container that has restarted twice
 NO_ENDPOINTS = {"spec": {"selector": {"evenkeel.dev/away": "true"}}}
 """A patch that leaves a Service without endpoints. Unlike scaling to zero, it can't lose the pods' data."""
-FAULTS: Mapping[Kind, tuple[str, str]] = {
-    Scenario.POD: ("pod-kill", ""),
-    Scenario.ROLLOUT: ("rolling-update", ""),
-    Scenario.NODE: ("node-power-cut", ""),
-    Scenario.ZONE: ("zone-outage", ""),
-    Scenario.CONTROL_PLANE: ("master-power-cut", ""),
-    Scenario.DRAIN: ("node-drain", ""),
-    Stage.SILENT: ("dependency-block", RESET_TARGET),
-    Stage.SLOW: ("dependency-delay", ""),
-    Stage.GONE: ("pod-cut-off", DELETED_TARGET),
-    Stage.RESTARTED: ("container-kill", ""),
-    Stage.AWAY_AT_START: ("pod-kill", GRACEFUL_DELETE_TARGET),
-}
-"""The name and the target of the fault of each kind. That of the last is within a patch of the Service."""
 
 
 class Prepared(NamedTuple):
@@ -56,9 +39,14 @@ class Prepared(NamedTuple):
     fault: Fault
 
 
+def experiment_for(kind: Kind) -> tuple[Experiment, Fault]:
+    """Return the experiment and the fault of the catalogue that a planned fault of this kind uses."""
+    return runner.find_experiment(PROCEDURES[kind].fault, PROCEDURES[kind].variant)
+
+
 def is_namespaced(kind: Kind) -> bool:
     """Return whether a fault of this kind needs no rights beyond the application's namespace."""
-    return runner.find_experiment(*FAULTS[kind])[1].requirements.namespaced
+    return experiment_for(kind)[1].requirements.namespaced
 
 
 def needs_own_probes(planned: PlannedFault, settings: Settings) -> bool:
@@ -74,12 +62,12 @@ def prepare(
     application: Application, planned: PlannedFault, settings: Settings, remaining_s: float = inf
 ) -> list[Prepared]:
     """Return the blocks for `planned`, the outermost first. They are rolled back in time to end in `remaining_s`."""
-    experiment, fault = runner.find_experiment(*FAULTS[planned.kind])
+    experiment, fault = experiment_for(planned.kind)
     # An autoscaler may just have added a pod.
     start_s = durations.slowest_start_s(application, application.affected(planned))
     experiment = replace(experiment, preflight_timeout_s=experiment.preflight_timeout_s + start_s)
     apps = {name: service.app for name, service in application.services.items() if not service.unsupported_reason}
-    if planned.kind in (Stage.SILENT, Stage.SLOW):
+    if planned.procedure.hits is Hits.CALL:
         edges = [_edge(application, subject) for subject in planned.subjects]
         experiment = replace(experiment, healthy_within_s=CALLER_HEALTHY_WITHIN_S)
         return [Prepared(experiment, replace(settings, app=(), edges=edges), fault)]
@@ -97,6 +85,11 @@ def prepare(
         restart = replace(experiment, observe_s=(0, planned.recovery_s))
         patches = [_without_endpoints(application, name, settings) for name in application.called_services(planned)]
         return [*patches, Prepared(restart, replace(settings, app=callers, on=NamedWorkloads(callers)), fault)]
+    if planned.scenario is None:
+        own = tuple(apps[name] for name in planned.targets)
+        healthy_within_s = CALLER_HEALTHY_WITHIN_S + OBSERVATION_FACTOR * start_s
+        experiment = replace(experiment, observe_s=(0, planned.recovery_s), healthy_within_s=healthy_within_s)
+        return [Prepared(experiment, replace(settings, app=own, on=NamedWorkloads(own)), fault)]
     hit = [name for target in planned.targets for name in application.origins(planned, target)]
     if needs_own_probes(planned, settings):
         names = dict.fromkeys([*hit, *(each.service for each in planned.subjects), *apps])

@@ -22,6 +22,7 @@ from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.probes.service_requests import until_timeout
 from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
+from evenkeel.chaos.faults.restarts import RESTART_OBJECTIVE
 from evenkeel.chaos.history.calls import CallHistory
 from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.prove import durations
@@ -31,7 +32,7 @@ from evenkeel.chaos.prove.trial import STEADY_S, Sighting, Trial
 from evenkeel.chaos.result import Check, Result, Target, Verdict
 
 CALLER_KIND = "caller"
-"""The kind of the requests during the restart of a prerequisite. Unlike `app`, it fills no cell."""
+"""The kind of the requests during the restart of a container. Unlike `app`, it fills no cell."""
 
 
 class SavedTrial(Struct, frozen=True):
@@ -98,7 +99,10 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
             shown = [target for target in shown if target.kind == TRAFFIC_KIND]
         conclusion = judge(outermost, self._with_time_to_start(policy), shown)
         only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
-        if any(subject.dependency and not self.application.call(subject).soft for subject in self.fault.subjects):
+        if self.fault.kind is Stage.CRASH:
+            only_shown.add(RESTART_OBJECTIVE)  # earlier faults may have raised the kubelet's back-off
+        calls = [self.application.call(subject) for subject in self.fault.subjects if subject.dependency]
+        if self.fault.kind is Stage.DNS or not all(call.soft for call in calls):
             only_shown.add(objectives.CHECK_NAME)  # no service can meet them without a dependency that it needs
         checks = tuple(
             _without_limit(check) if check.name in only_shown else check for check in conclusion.record.checks
@@ -146,7 +150,7 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
     period = outages.Period(
         start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
     )
-    kind = CALLER_KIND if trial.fault.kind is Stage.RESTARTED else "app"
+    kind = CALLER_KIND if trial.fault.procedure.restarts_container else "app"
     journey_s = max(journey_limit_s(application, trial.fault, target) for target in trial.fault.targets)
     results = []
     for each in trial.requests:

@@ -12,14 +12,24 @@ from msgspec.structs import replace
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row
 from evenkeel.base.result.measurement import TRAFFIC_KIND, at_least_as_measured, measured_cell, worst_measurement
-from evenkeel.base.result.plan import Omission, PlanResult, Stage, Subject, Tested, Untested, Weakness, WeaknessKind
+from evenkeel.base.result.plan import (
+    ADVICE,
+    Omission,
+    PlanResult,
+    Stage,
+    Subject,
+    Tested,
+    Untested,
+    Weakness,
+    WeaknessKind,
+)
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence
 from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.record import SetAside
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.checks.verdict import excused
-from evenkeel.chaos.prove import causes, comparison, control_group, coverage, limits, services, strengths
+from evenkeel.chaos.prove import causes, comparison, control_group, coverage, evidence, limits, services, strengths
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
 from evenkeel.chaos.prove.repetition import is_repeated_by_rollback
@@ -152,10 +162,7 @@ class Findings:
         sightings = [*causes.diagnose(trial, application), *control_group.bystanders(trial, application)]
         sightings += limits.exceeded(application, trial, outcomes, sightings)
         sightings = [self._with_acceptance(application, each) for each in sightings]
-        sightings = [
-            dataclasses.replace(seen, is_repeated=is_repeated_by_rollback(application, trial, seen))
-            for seen in sightings
-        ]
+        sightings = [_with_support(application, trial, seen) for seen in sightings]
         if result.interference and sightings:
             self._repeat_undisturbed(fault, shown, excused(result.interference).reason)
             return
@@ -196,9 +203,9 @@ class Findings:
                 for scenario, seconds in sighting.weakness.outages.items():
                     if sighting.weakness.outage_s(scenario) >= known.outage_s(scenario):
                         known.outages[scenario] = seconds
-            elif (sighting.is_predicted or sighting.is_repeated) and not sighting.rivals:
+            elif _needs_no_repetition(sighting) and not sighting.rivals:
                 self._confirm(application, sighting)
-            elif sighting.weakness.accepted_by:
+            elif sighting.weakness.accepted_by not in ("", ADVICE):
                 self._confirm(application, sighting)  # if it did not repeat, a known weakness would end in a doubt
             elif self._attempts[subject] < MAX_ATTEMPTS:
                 self.suspected.setdefault(subject, []).append(sighting)
@@ -209,14 +216,16 @@ class Findings:
     def _with_acceptance(self, application: Application, sighting: Sighting) -> Sighting:
         weakness, labels = sighting.weakness, application.services[sighting.weakness.service].labels
         accepted_by = weakness.accepted_by or application.acceptance.of_weakness(weakness, labels)
+        if sighting.is_advice and application.acceptance.accepts_advice:
+            accepted_by = accepted_by or ADVICE
         return dataclasses.replace(sighting, weakness=replace(weakness, accepted_by=accepted_by))
 
     def _confirm(self, application: Application, sighting: Sighting) -> None:
         self.weaknesses.append(self.complete(application, sighting))
         if sighting.requests is not None and sighting.requests.is_users:
             # It would disturb the user's client again, and so put the other targets of a shared fault under suspicion.
-            service = sighting.weakness.service
-            self.alone |= {each for each in application.subjects() if own_target(each).partition("=")[0] == service}
+            hit = sighting.weakness.service, own_target(sighting.subject)
+            self.alone |= {each for each in application.subjects() if own_target(each).partition("=")[0] in hit}
 
     def _known(self, weakness: Weakness) -> Weakness | None:
         return next((each for each in self.weaknesses if _is_same(each, weakness)), None)
@@ -231,6 +240,9 @@ class Findings:
     ) -> None:
         if not seen and subject not in self.alone and coverage.may_have_been_idle(application, trial, subject):
             self.alone.add(subject)
+            return
+        is_harmless = all(sighting.weakness.accepted_by == ADVICE for sighting in seen)
+        if is_harmless and coverage.was_masked(application, trial, subject):
             return
         is_waived = any(limits.is_accepted_doubt(application, each) for each in cells)
         doubts = [] if is_waived else [each.doubt for each in cells]
@@ -260,7 +272,7 @@ class Findings:
         verdicts += [UNKNOWN if each is None else _verdict_of(each) for each in known]
         self.tested.pop(subject, None)
         self.unmeasured.pop(subject, None)
-        if omission and not seen:
+        if omission and is_harmless:
             self.unmeasured[subject] = omission
         else:
             self.caveats |= {(each, subject.service) for each in coverage.caveats(application, trial, subject)}
@@ -317,7 +329,7 @@ class Findings:
         """Keep a fault's result without letting it blame anything. Its subjects get a smaller fault."""
         self.overloads += 1
         self._unclear.update(fault.subjects)
-        self.alone.update(fault.subjects if fault.kind in (Stage.SILENT, Stage.SLOW) else ())  # these start no pods
+        self.alone.update(fault.subjects if fault.procedure.is_held else ())  # these start no pods
         given_up = [subject for subject in fault.subjects if self._attempts[subject] >= MAX_ATTEMPTS - 1]
         for subject in given_up:
             self.give_up(subject, reason)
@@ -355,6 +367,18 @@ class Findings:
             self._conclusions[-1].measured.dependencies.append(outcome)
 
 
+def _with_support(application: Application, trial: Trial, sighting: Sighting) -> Sighting:
+    """Add what else the trial shows about a sighting."""
+    weakness = replace(sighting.weakness, is_incurable=control_group.is_incurable(trial, application, sighting))
+    is_repeated = is_repeated_by_rollback(application, trial, sighting)
+    return evidence.with_evidence(trial, dataclasses.replace(sighting, weakness=weakness, is_repeated=is_repeated))
+
+
+def _needs_no_repetition(sighting: Sighting) -> bool:
+    weakness = sighting.weakness
+    return sighting.is_predicted or sighting.is_repeated or weakness.is_incurable or weakness.accepted_by == ADVICE
+
+
 def _verdict_of(weakness: Weakness) -> Verdict:
     return Verdict.WAIVED if weakness.accepted_by else FAIL
 
@@ -374,6 +398,8 @@ def _is_same(first: Weakness, second: Weakness) -> bool:
     kinds = {first.kind, second.kind}
     if kinds == {WeaknessKind.LIMIT_EXCEEDED} and bool(first.accepted_by) != bool(second.accepted_by):
         return False  # an accepted outage does not excuse a longer one, or that of another scenario
+    if first.accepted_by == ADVICE != second.accepted_by:
+        return False  # nor does advice on a long timeout excuse a call that never ends
     is_symptom_of_other = WeaknessKind.FAILED_REQUESTS in kinds and not kinds.isdisjoint(_SAME_SYMPTOM)
     return first.key == second.key or (is_symptom_of_other and first.service == second.service)
 

@@ -10,6 +10,7 @@ from itertools import permutations
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.prove.model import MAX_TARGETS, Application, Kind, PlannedFault, hits_nodes
+from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits
 
 Options = Mapping[Subject, Sequence[str]]
 Subjects = Mapping[str, Sequence[Subject]]
@@ -28,9 +29,9 @@ def group(
     by_target = _by_target(options)
     if kind is Stage.RESTARTED:
         return [PlannedFault(kind, (target,), tuple(subjects)) for target, subjects in by_target.items()]
-    is_on_calls = kind in (Stage.SILENT, Stage.SLOW)
+    is_on_calls = PROCEDURES[kind].hits is Hits.CALL
     targets, independent = (_of_calls if is_on_calls else _of_services)(application, kind, by_target)
-    size = MAX_TARGETS if is_on_calls else application.max_starts
+    size = MAX_TARGETS if PROCEDURES[kind].is_held else application.max_starts
 
     def may_share(shared: Sequence[str]) -> bool:
         subjects = [subject for target in shared for subject in by_target[target]]

@@ -60,6 +60,8 @@ def exceeded(
 def _of_journeys(application: Application, trial: Trial, scenario: Scenario, explained: set[str]) -> Iterator[Sighting]:
     fault = trial.fault
     for requests in (each for each in trial.requests if each.journey and trial.failures(each)):
+        if trial.resumed.get(requests.name) in explained:
+            continue
         outage = compute_outage(trial.calls(requests))
         cut_short = requests.is_failing or (fault.hits_nodes and is_failing(trial.calls(requests), trial.lifted, 0))
         seconds = None if cut_short else outage.proven_s

@@ -11,6 +11,7 @@ from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import FAULT_KINDS, Cell, Row, Scenario
 from evenkeel.base.result.plan import Stage, Subject, Untested
 from evenkeel.chaos.context import application as workloads
+from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits, Procedure
 from evenkeel.model.impact.outage_limit import ServiceNames
 
 if TYPE_CHECKING:
@@ -142,8 +143,13 @@ class Application:
     is_whole: bool = False  # it has all services of its namespaces
     acceptance: Acceptance = field(default_factory=Acceptance, compare=False)
 
+    @property
+    def namespaces(self) -> set[str]:
+        """The namespaces of the services."""
+        return {name.partition("/")[0] for name in self.services}
+
     def subjects(self) -> list[Subject]:
-        """Return each stage of each call, a pod kill and a rollout of each service, and the cells on nodes."""
+        """Return each stage of each call, the faults on each service's own pods, and the cells on nodes."""
         rows = [service.row for service in self.services.values()]
         own = [Subject(row.name, scenario) for row in rows for scenario in (Scenario.POD, Scenario.ROLLOUT)]
         cells = [Subject(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault]
@@ -152,7 +158,9 @@ class Application:
             for call in self.calls
             for stage in (Stage.SILENT, Stage.SLOW, self.loss_stage(call), Stage.AWAY_AT_START)
         ]
-        return list(dict.fromkeys([*stages, *own, *cells]))
+        crashes = [Subject(row.name, stage=Stage.CRASH) for row in rows if self.is_whole]
+        lookups = [Subject(call.caller, stage=Stage.DNS) for call in self.calls if self.is_whole]
+        return list(dict.fromkeys([*stages, *own, *crashes, *lookups, *cells]))
 
     def loss_stage(self, call: Call) -> Stage:
         """Return how the dependency loses a process. A new pod of a prerequisite could not return to its node."""
@@ -268,7 +276,7 @@ def hits_nodes(kind: Kind) -> bool:
 
 def own_target(subject: Subject) -> str:
     """Return the only target that tests a subject which is not about nodes."""
-    if subject.kind in (Stage.SILENT, Stage.SLOW):
+    if PROCEDURES[subject.kind].hits is Hits.CALL:
         return f"{subject.service}={subject.dependency}"
     return subject.dependency or subject.service
 
@@ -289,13 +297,18 @@ class PlannedFault:
         object.__setattr__(self, "kind", Stage(self.kind) if self.kind in list(Stage) else Scenario(self.kind))
 
     @property
+    def procedure(self) -> Procedure:
+        """How it is carried out."""
+        return PROCEDURES[self.kind]
+
+    @property
     def aims(self) -> list[Aim]:
         """The fault's targets with its kind."""
         return [Aim(self.kind, target) for target in self.targets]
 
     @property
     def scenario(self) -> Scenario | None:
-        """Its column in the failure matrix; None for a stage of a dependency."""
+        """Its column in the failure matrix; None for a stage."""
         return self.kind if isinstance(self.kind, Scenario) else None
 
     @property

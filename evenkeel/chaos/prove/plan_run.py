@@ -34,6 +34,7 @@ from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.prove import durations, estimation, health, peak_load, recording, reproducers
 from evenkeel.chaos.prove.dependency_observation import observe_cluster, unknown_calls
+from evenkeel.chaos.prove.evidence import OutputReader
 from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
 from evenkeel.chaos.prove.fault_history import CALLER_KIND, FaultHistory, SavedTrial
 from evenkeel.chaos.prove.findings import Findings
@@ -116,7 +117,8 @@ class PlanRun:
         self._replanner.unavailable.update(scope.untestable.items())
         self._traffic = Traffic(settings, self.estimates.application)
         self._repairer = Repairer(settings, self._traffic, lambda: self._replanner.remaining_s > 0)
-        self._executor = Executor(self._traffic, self._repairer)
+        output = OutputReader(self._traffic.context) if settings.load_profile().quote_logs else None
+        self._executor = Executor(self._traffic, self._repairer, output)
         self._late_damage = LateDamage(self._repairer)
 
     @property
@@ -365,7 +367,7 @@ class PlanRun:
         if trial is not None:
             logger.info("fault %d: processes waited for a CPU %.0f%% of the time", len(results), 100 * trial.cpu_wait)
         outcome = shorten(self._outcome(fault, results, known), REASON_WIDTH, placeholder=" …")
-        progress.report(f"fault {len(results)}: {outcome}")
+        progress.record(f"fault {len(results)}: {outcome}")
         grafana.annotate_and_report(self.settings, results[-1])
         return results[-1]
 

@@ -3,20 +3,19 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
 from math import ceil, inf
 
 from evenkeel.base import progress
-from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Stage
 from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove import durations, health
 from evenkeel.chaos.prove.model import Application, PlannedFault
+from evenkeel.chaos.prove.scenarios import Hits
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -40,6 +39,7 @@ class Repairer:
     broken_before: set[str] | None = None  # those of them that have failed since before the first fault
     stalled: set[str] = field(default_factory=set)  # the journeys whose work is not done any more
     restarted: set[str] = field(default_factory=set)
+    cures: dict[str, str] = field(default_factory=dict)  # by journey, the service whose restart has cured it before
     problems: list[str] = field(default_factory=list)
     undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
 
@@ -55,6 +55,7 @@ class Repairer:
 
     def after(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
         """Repair what a fault has broken, and return its trial with what has helped, and with the journeys' work."""
+        progress.report("checking the work, and repairing any damage")
         traffic, affected = self.traffic, application.affected(trial.fault)
         suspects = _curable(application, trial.fault) & {*trial.failing} & traffic.failing()
         trial = replace(
@@ -64,10 +65,12 @@ class Repairer:
         restarts = self._restart_dependencies(application, stuck, trial.restarted)
         cured_by = {service: name for name, services in restarts.items() for service in services}
         self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # any other is late damage
+        revived = {} if is_overloaded else self._revive(application, trial)
         work, resumed = self._settle(application, trial)
         if restarts:
             work |= {name: each._replace(lost=0, problem=LOST_BY_RESTART) for name, each in work.items() if each.lost}
-        return replace(trial, cured_by=cured_by, work=work, resumed=resumed)
+        incurable = sorted(name for name in self.broken if trial.restarted.get(name) is False)
+        return replace(trial, cured_by=cured_by, work=work, resumed=revived | resumed, incurable=incurable)
 
     def restart(
         self, application: Application, failing: Collection[str], known: Collection[str] = ()
@@ -81,7 +84,7 @@ class Repairer:
         left, tried = {*failing, *known}, set[str]()
         while roots := [each for each in sorted(left - tried) if application.is_root(each, left)]:
             tried.update(roots)
-            progress.report(f"restarting what does not recover by itself: {', '.join(roots)}")
+            progress.record(f"restarting what does not recover by itself: {', '.join(roots)}")
             restarted = run_concurrently(partial(self._restart, application), roots)
             done = [name for name in roots if restarted[name]]
             now = time.monotonic()
@@ -114,24 +117,45 @@ class Repairer:
         samples = {name: ceil(EXPECTED_LOSSES * each.accepted / each.lost) for name, each in losing.items()}
         # The sample's work stays, so that the next fault has something stored that it can lose.
         self.undisturbed_since = max(self.undisturbed_since, time.monotonic() if losing else trial.healthy)
-        if resumed := self._resume(application, trial, samples):  # what had only been waiting is done by now
+
+        def stalled(journeys: Collection[str]) -> set[str]:
+            return self.traffic.stalled({name: samples[name] for name in journeys})
+
+        resumed, incurable = self._search_cure(application, trial, stalled(samples), stalled)
+        self.stalled |= incurable
+        if resumed:  # what had only been waiting is done by now
             again = self.traffic.settle(trial.healthy, work.keys() - resumed)
             work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
         return work, resumed
 
-    def _resume(self, application: Application, trial: Trial, samples: Mapping[str, int]) -> dict[str, str]:
-        """Restart one caller after another until the new work of these journeys is done. Return whose has helped."""
-        stalled = self.traffic.stalled(samples)
-        resumed: dict[str, str] = {}
-        callers = _curable(application, trial.fault)
-        workers_first = sorted(callers, key=lambda name: (bool(application.services[name].app.service), name))
-        for name in self._candidates(workers_first, {*trial.restarted, *application.failing}):
-            if not stalled or not self._try_restart(application, name):
+    def _revive(self, application: Application, trial: Trial) -> dict[str, str]:
+        """Cure the journeys that keep failing although their services look healthy. Return whose restart has helped."""
+        failed = {requests.name for requests in trial.requests if requests.journey and requests.is_failing}
+        if not failed or not self.broken.isdisjoint(trial.failing):
+            return {}
+        failing = partial(self.traffic.failing_journeys, timeout_s=CURE_TIMEOUT_S)
+        left = failing(failed, timeout_s=CURE_TIMEOUT_S if trial.restarted else 0)
+        as_before = {name: self.cures[name] for name in failed - left if self.cures.get(name) in trial.restarted}
+        cured, _ = self._search_cure(application, trial, left, failing)
+        return as_before | cured
+
+    def _search_cure(
+        self, application: Application, trial: Trial, broken: set[str], still_broken: Callable[[set[str]], set[str]]
+    ) -> tuple[dict[str, str], set[str]]:
+        """Restart one service after another. Return whose restart has cured each journey, and the other journeys."""
+        cured: dict[str, str] = {}
+        earlier = {self.cures.get(journey) for journey in broken}
+        likeliest_first = sorted(
+            _curable(application, trial.fault),
+            key=lambda name: (name not in earlier, bool(application.services[name].app.service), name),
+        )
+        for name in self._candidates(likeliest_first, {*trial.restarted, *application.failing}):
+            if not broken or not self._try_restart(application, name):
                 break
-            resumed |= dict.fromkeys(stalled - self.traffic.stalled({each: samples[each] for each in stalled}), name)
-            stalled -= resumed.keys()
-        self.stalled |= stalled
-        return resumed
+            cured |= dict.fromkeys(broken - still_broken(broken), name)
+            broken = broken - cured.keys()
+        self.cures |= cured
+        return cured, broken
 
     def _candidates(self, names: Iterable[str], spared: Collection[str]) -> Iterator[str]:
         """Yield the services that may be restarted although they look healthy, until the deadline."""
@@ -141,7 +165,7 @@ class Repairer:
 
     def _try_restart(self, application: Application, name: str) -> bool:
         """Restart a service, and the callers that don't survive that. Return whether all have been restarted."""
-        progress.report(f"restarting {name}, to see whether that helps")
+        progress.record(f"restarting {name}, to see whether that helps")
         callers = [call.caller for call in application.calls if call.breaks_caller and call.dependency == name]
         testable = [caller for caller in callers if not application.services[caller].unsupported_reason]
         return all(self._restart(application, each) for each in (name, *testable))
@@ -159,7 +183,8 @@ class Repairer:
 
 
 def _curable(application: Application, fault: PlannedFault) -> set[str]:
-    """Return the services that a restart may cure: the clients that the fault has disturbed, but not replaced."""
-    replaced = fault.targets if fault.kind in (Scenario.POD, Scenario.ROLLOUT, Stage.GONE) else ()
+    """Return the services that a restart may cure: the disturbed clients and targets, unless they were replaced."""
+    replaced = fault.targets if fault.procedure.replaces_pods else ()
     clients = {call.caller for call in application.calls if not application.services[call.caller].unsupported_reason}
-    return (application.affected(fault) & clients).difference(replaced)
+    targets = fault.targets if fault.procedure.hits is Hits.ITSELF else ()
+    return (application.affected(fault) & clients).union(targets).difference(replaced)

@@ -16,6 +16,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove import durations, experiments
 from evenkeel.chaos.prove.experiments import possible_aliases
 from evenkeel.chaos.prove.model import Application, Service
+from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits
 from evenkeel.chaos.prove.trial import STEADY_S, Sighting
 from evenkeel.report.plan import describe_weakness, remedy
 
@@ -122,7 +123,7 @@ def _app(service: Service) -> str:
 def _body(application: Application, sighting: Sighting, settings: Settings) -> list[str]:
     if sighting.weakness.kind is Kind.LIMIT_EXCEEDED and sighting.requests is None:
         hit = application.services[sighting.subject.service]
-        return [_call("assert_survives", experiments.FAULTS[sighting.subject.kind][0], app=_app(hit))]
+        return [_call("assert_survives", PROCEDURES[sighting.subject.kind].fault, app=_app(hit))]
     within, after = _assertions(application, sighting)
     lines = _fault(application, sighting, within)
     lines += [f"time.sleep({sighting.watch_s:.0f})  # the damage shows late"] if sighting.watch_s else []
@@ -134,7 +135,8 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
     if sighting.subject.stage is Stage.SLOW and service.app.service:
         lines = _block(_call("probe", service.row.name), lines)
         lines[0] += "  # twice the load"
-    if requests is None and sighting.subject.stage in (Stage.SILENT, Stage.SLOW) and service.app.service:
+    procedure = PROCEDURES[sighting.subject.kind]
+    if requests is None and (procedure.is_held or procedure.restarts_container) and service.app.service:
         return _block(_call("probe", service.row.name), lines)
     if requests is None:
         return lines
@@ -153,13 +155,15 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
 
 def _fault(application: Application, sighting: Sighting, within: list[str]) -> list[str]:
     subject = sighting.subject
-    name, target = experiments.FAULTS[subject.kind]
+    procedure = PROCEDURES[subject.kind]
+    name, target = procedure.fault, procedure.variant
     service = application.services[subject.service]
-    if subject.kind in (Stage.SILENT, Stage.SLOW):
+    if procedure.is_held:
+        within = [f"time.sleep({_hold_s(sighting, service):.0f})", *within]
+    if procedure.hits is Hits.CALL:
         dependency = application.call(subject).reference.removeprefix("Service ")
         edges = [f"{_app(service)}={end}" for end in possible_aliases(application, subject) or [dependency]]
-        hold = f"time.sleep({_hold_s(sighting, service):.0f})"
-        return _block(f"{_call('fault', name, edges=edges, target=target)} as fault", [hold, *within])
+        return _block(f"{_call('fault', name, edges=edges, target=target)} as fault", within)
     dependencies = {**application.services, **application.prerequisites}
     hit = dependencies[subject.dependency] if subject.kind in (Stage.GONE, Stage.RESTARTED) else service
     apps = f"{_app(hit)},{_app(service)}" if subject.kind is Stage.RESTARTED else _app(hit)
@@ -181,7 +185,7 @@ def _hold_s(sighting: Sighting, caller: Service) -> float:
     if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK):
         return durations.MIN_HOLD_S  # later requests may queue behind calls that do time out
     stop_s = caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0
-    return max(sighting.hold_s, durations.hold_s(caller) + stop_s)
+    return max(sighting.hold_s, durations.hold_s(caller, sighting.subject.kind) + stop_s)
 
 
 def _recovery(fault: Scenario | Stage, service: Service) -> str:

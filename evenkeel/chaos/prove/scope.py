@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Matrix, Row, Scenario
-from evenkeel.base.result.plan import Subject
+from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps.preparation import BASE_PERMISSIONS, role_command
@@ -68,7 +68,9 @@ class Scope:
             reasons = (f"{name}: {service.unsupported_reason}" for name, service in application.services.items())
             raise UsageError(f"no fault can test {'; '.join(reasons)}")
         subjects = application.subjects()
-        choices = dict.fromkeys([*(each.column for each in subjects), *(["dependency"] if self.namespaces else [])])
+        choices = dict.fromkeys(
+            [*(each.column for each in subjects), *(["dependency", Stage.DNS.value] if self.namespaces else [])]
+        )
         aliases = {each.scenario.value for each in subjects if each.scenario is not None}
         for column in self.columns:
             if column not in choices and column not in aliases:

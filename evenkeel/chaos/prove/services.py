@@ -34,7 +34,7 @@ def unmeasurable(application: Application, clients: Clients, subject: Subject) -
         return None
     if not application.services[name].row.probed_as:
         # The restarts and the readiness of a worker show how it copes without a dependency.
-        return None if subject.stage and clients.measured else Untested(subject, Omission.UNSUPPORTED, NO_SERVICE)
+        return None if subject.dependency and clients.measured else Untested(subject, Omission.UNSUPPORTED, NO_SERVICE)
     is_required = is_user_facing(application, name) and name not in clients.accepted
     return Untested(subject, Omission.NOT_MEASURED if is_required else Omission.UNSUPPORTED, NO_CLIENT)
 

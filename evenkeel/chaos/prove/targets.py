@@ -20,7 +20,7 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
         UnsupportedError: There is none.
     """
     service = application.services.get(subject.service)
-    if service is None or (subject.stage and not application.has_call(subject)):
+    if service is None or (subject.dependency and not application.has_call(subject)):
         raise UnsupportedError("it has disappeared during the run")
     if service.unsupported_reason:
         raise UnsupportedError(service.unsupported_reason)
@@ -28,7 +28,7 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
         _require_own(application, subject)
     elif subject.kind is Stage.RESTARTED:
         _require_restartable(application.prerequisites.get(subject.dependency))
-    elif subject.stage and not application.call(subject).reference:
+    elif subject.dependency and not application.call(subject).reference:
         raise UnsupportedError("no Service selects the dependency, so the calls to it can't be disturbed")
     if subject.scenario is Scenario.ROLLOUT and service.kind not in TEMPLATE_KINDS:
         raise UnsupportedError(f"a {service.kind} has no pod template to change; test its update with `chaos.patched`")

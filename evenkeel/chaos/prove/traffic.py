@@ -247,6 +247,15 @@ class Traffic:
         """Return the services whose requests keep failing, or that have an unready pod."""
         return {each.service for each in self.requests() if each.service and each.is_failing} | self.unready()
 
+    def failing_journeys(self, names: set[str], timeout_s: float) -> set[str]:
+        """Return those of the named journeys that don't succeed steadily within so many seconds."""
+
+        def unsteady() -> set[str]:
+            return names - {requests.name for requests in self.requests() if requests.is_steady}
+
+        wait_until(lambda: not unsteady(), timeout_s)
+        return unsteady()
+
     def settle(self, until: float, skipped: Collection[str]) -> dict[str, Settlement]:
         """Check the work that each journey had accepted by that time, and since `forget_work`."""
         return {each.name: each.settle(until) for each in self._journeys if each.name not in skipped}

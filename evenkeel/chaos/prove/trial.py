@@ -114,9 +114,11 @@ class Trial:
     restarted: Mapping[str, bool] = field(default_factory=dict)  # the services that were restarted: whether it helped
     cured_by: Mapping[str, str] = field(default_factory=dict)  # for the others, the service whose restart helped
     work: Mapping[str, Settlement] = field(default_factory=dict)  # by the name of a journey
-    resumed: Mapping[str, str] = field(default_factory=dict)  # by stalled journey, the service whose restart cured it
+    resumed: Mapping[str, str] = field(default_factory=dict)  # by broken journey, the service whose restart cured it
     liveness_kills: Mapping[str, int] = field(default_factory=dict)  # by the UID of a pod
     unused: Collection[str] = ()  # the targets of a fault on calls that had no packet
+    incurable: Collection[str] = ()  # the services that still failed after their restart, and all further repairs
+    output: Mapping[str, Sequence[str]] = field(default_factory=dict)  # the new Events and log lines, by service
     cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine
 
     def of(self, services: Collection[str]) -> list[Requests]:
@@ -176,6 +178,7 @@ class Sighting:
     error: str = ""  # their most frequent one
     lasts: bool = False  # they kept failing
     is_stalled: bool = False  # the journey's calls succeed, but its new work is not done either
+    is_advice: bool = False  # it is a design choice, which has harmed no request beyond the fault itself
     is_faint: bool = False  # so few failed that its repetition needs a longer baseline
     rivals: frozenset[str] = frozenset()  # the other targets of the same fault that may be to blame
     is_predicted: bool = False  # the estimate says the same, which takes the place of a repetition

@@ -10,7 +10,16 @@ from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import Stage, Subject, Tested
 from evenkeel.chaos.prove.model import Application, hits_nodes
 
-ORDER = (Scenario.ROLLOUT, Scenario.POD, Stage.SILENT, Stage.GONE, Stage.AWAY_AT_START, Stage.SLOW)
+ORDER = (
+    Scenario.ROLLOUT,
+    Scenario.POD,
+    Stage.SILENT,
+    Stage.GONE,
+    Stage.CRASH,
+    Stage.DNS,
+    Stage.AWAY_AT_START,
+    Stage.SLOW,
+)
 """The simplest fault that shows a weakness makes its test. A start is judged by what a silence has shown.
 
 Faults on nodes come last: the first packs the pods onto the other nodes, so that each later one tests more of them.

@@ -35,7 +35,7 @@ WEB, API, DB = "shop/web", "shop/api", "shop/db"
 SHOP = application(service(WEB, replicas=2), service(DB), calls=f"{WEB}>{DB}")
 CHAIN = application(service(WEB, replicas=2), service(API, replicas=2), service(DB), calls=f"{WEB}>{API} {API}>{DB}")
 ROLLOUT, KILL = fault(Scenario.ROLLOUT, WEB), fault(Scenario.POD, WEB)
-SILENT, SLOW, GONE, AWAY, _ = (fault(stage, f"{WEB}>{DB}") for stage in Stage)
+SILENT, SLOW, GONE, AWAY, *_ = (fault(stage, f"{WEB}>{DB}") for stage in Stage)
 REPLACED = [new_pod(WEB, 5), old_pod(WEB, deleted=5.1, exited=8)]
 
 

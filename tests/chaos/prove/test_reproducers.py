@@ -16,8 +16,9 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.prove import causes, experiments, reproducers
+from evenkeel.chaos.prove import causes, reproducers
 from evenkeel.chaos.prove.model import Kind
+from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits
 from evenkeel.chaos.prove.trial import Requests, Sighting
 from evenkeel.cli import run
 from evenkeel.testing import Chaos
@@ -33,7 +34,7 @@ EVIDENCE = "39 of 142 requests GET / (kept alive) failed (status 503), until 9 s
 
 
 def source(kind: WeaknessKind, of: Kind, evidence: str = EVIDENCE, **fields: Any) -> str:
-    [subject] = fault(of, f"{WEB}>{DB}" if isinstance(of, Stage) else WEB).subjects
+    [subject] = fault(of, f"{WEB}>{DB}" if PROCEDURES[of].hits in (Hits.CALL, Hits.DEPENDENCY) else WEB).subjects
     weakness = Weakness(kind, WEB, subject.dependency, evidence)
     return reproducers.source(SHOP, Sighting(weakness=weakness, subject=subject, **fields), Settings(context="kind"))
 
@@ -43,7 +44,7 @@ def calls_of_chaos(tree: ast.AST) -> list[tuple[str, ast.Call]]:
     return [(name.removeprefix("chaos."), call) for name, call in calls if name.startswith("chaos.")]
 
 
-@pytest.mark.parametrize("of", experiments.FAULTS)
+@pytest.mark.parametrize("of", PROCEDURES)
 def test_each_weakness_gets_a_short_test_that_fits_the_public_api(of: Kind) -> None:
     without_client = (WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS, WeaknessKind.COUPLED_START)
     for kind in WeaknessKind:

@@ -36,12 +36,16 @@ def test_a_call_to_single_pods_is_tested_as_far_as_it_can_be(dependency: Service
     edges = [Edge("Deployment shop/web", "Deployment shop/db", Strength.HARD, "manifest")]
     made = plan(replace(shop, calls=find_calls(shop.services, written=edges, known=edges, measured=[])), *Stage)
     assert {fault.kind for fault in made.faults} == stages
-    assert {each.subject.stage for each in made.untested} == set(Stage) - stages - {Stage.RESTARTED}
+    assert {each.subject.stage for each in made.untested} == set(Stage) - stages - {
+        Stage.RESTARTED,
+        Stage.CRASH,
+        Stage.DNS,
+    }
 
 
 @pytest.mark.parametrize(("probes_s", "hold_s"), [({4}, 14), ({31, 95}, 98), ({31, 300}, 34)])
 def test_a_silence_outlasts_the_probes_that_can_fail_in_it(probes_s: set[float], hold_s: float) -> None:
-    assert durations.hold_s(service("shop/web", probes_s=frozenset(probes_s))) == hold_s
+    assert durations.hold_s(service("shop/web", probes_s=frozenset(probes_s)), Stage.SILENT) == hold_s
 
 
 def test_a_measurement_does_not_hide_that_a_call_goes_to_single_pods() -> None:

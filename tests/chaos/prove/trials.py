@@ -90,7 +90,7 @@ def new_pod(service: str, *ready: float, **fields: Any) -> PodLife:
 def fault(kind: Kind, *names: str) -> PlannedFault:
     """Return a fault on some services, or for a stage on calls such as `web>db`. One on nodes hits the node `a`."""
     if isinstance(kind, Stage):
-        subjects = [Subject(name.split(">")[0], None, name.split(">")[1], kind) for name in names]
+        subjects = [Subject(name.partition(">")[0], None, name.partition(">")[2], kind) for name in names]
     else:
         subjects = [Subject(name, kind) for name in names]
     on_node = isinstance(kind, Scenario) and not kind.traits.hits_one_workload

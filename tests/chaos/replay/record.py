@@ -41,6 +41,12 @@ CASES = {  # by the scenario that reveals them
         "pool-keeps-dead-connections",
         "readiness-checks-shared-cache",
     ),
+    "rollout,crash,dns": (
+        "boot-migration-locks-table",
+        "failed-lookup-cached",
+        "signing-keys-not-refetched",
+        "socket-left-after-kill",
+    ),
 }
 
 

@@ -5,7 +5,6 @@ The variants `broken` and `fixed` of a case differ only in the text of a ConfigM
 
 from __future__ import annotations
 
-import json
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -30,7 +29,9 @@ IMAGE = packages.image(
     links={"/usr/bin/awk": "mawk"},
     prepare=packages.compile_python,
 )
-CAUSES = {
+CAUSES = {  # `prove` still misses slow-store-drains-db-pool
+    "boot-migration-locks-table": ("failed-requests", "c23-web", ""),
+    "failed-lookup-cached": ("no-recovery", "c25-web", "DNS"),
     "haproxy-hard-stop": ("cut-at-shutdown", "c06-web", ""),
     "liveness-checks-shared-cache": ("coupled-liveness", "c10-web", "c10-redis"),
     "logins-kept-in-memory": ("state-lost", "c11-web", ""),
@@ -41,6 +42,9 @@ CAUSES = {
     "readiness-checks-shared-cache": ("coupled-readiness", "c09-web", "c09-redis"),
     "ready-before-warm-up": ("ready-too-early", "c08-web", ""),
     "redis-script-cache-lost": ("no-recovery", "c04-web", "c04-redis"),
+    "signing-keys-not-refetched": ("no-recovery", "c27-web", "c27-issuer"),
+    "socket-left-after-kill": ("no-recovery", "c21-web", ""),
+    "two-leaders-after-db-restart": ("work-lost", "c24-web", ""),
     "worker-loses-job": ("work-lost", "c13-worker", ""),
 }
 """The kind, service and dependency of the weakness that only the broken variant has."""

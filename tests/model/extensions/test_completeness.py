@@ -9,7 +9,7 @@ import pytest
 
 from evenkeel.base.extensions import collect_instances
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.chaos.prove import experiments
+from evenkeel.chaos.prove.scenarios import PROCEDURES
 from evenkeel.kube.kinds import by_api
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.simulation.adapters import Operator
@@ -31,7 +31,7 @@ def test_a_scenario_that_hits_one_workload_is_not_the_same_event_for_all() -> No
 
 def test_a_scenario_names_a_fault_only_if_prove_can_inject_it() -> None:
     tested = {scenario for scenario, model in SCENARIOS.items() if model.fault}
-    assert tested == {kind for kind in experiments.FAULTS if isinstance(kind, Scenario)}
+    assert tested == {kind for kind in PROCEDURES if isinstance(kind, Scenario)}
 
 
 def test_every_kind_has_one_adapter_and_is_registered_if_its_spec_is_needed() -> None:

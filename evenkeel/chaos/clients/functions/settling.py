@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from evenkeel.base.timing.waiting import map_in_threads
 from evenkeel.chaos.clients.addresses.process import forwarder
-from evenkeel.chaos.clients.functions.caller import Attempt, Caller, is_unfinished
+from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, is_unfinished
 from evenkeel.chaos.history.calls import Call
 
 Check = Callable[[], object]
@@ -30,6 +30,12 @@ class Settlement(NamedTuple):
     accepted: int  # the calls that returned a check
     lost: int  # of those, the ones whose check does not hold
     problem: str
+    failure: str = ""  # what a check that does not hold has raised, redacted
+
+
+class _Answer(NamedTuple):
+    holds: bool
+    failure: str = ""
 
 
 def settle(checks: Sequence[Check], timeout_s: float, patience_s: float, since: float = math.inf) -> Settlement:
@@ -40,21 +46,21 @@ def settle(checks: Sequence[Check], timeout_s: float, patience_s: float, since: 
     progressed = time.monotonic()
     deadline = progressed + (MAX_PATIENCES * patience_s or timeout_s)
     pending = list(range(len(checks)))
-    answers: dict[int, bool] = {}  # the latest of each check
+    answers: dict[int, _Answer] = {}  # the latest of each check
     silence = "there was no time to call it"
     while True:
         # The last round begins after the patience has run out, so that no loss rests on an old answer.
         is_last = time.monotonic() - progressed >= patience_s
         outcomes = map_in_threads(lambda index: _evaluate(checks[index], timeout_s, deadline, since), pending, THREADS)
         for index, outcome in zip(pending, outcomes, strict=True):
-            if isinstance(outcome, bool):
+            if isinstance(outcome, _Answer):
                 answers[index] = outcome
             else:
                 silence = outcome or silence
             if outcome is RELAY_FAILED:
                 answers.pop(index, None)  # it may hold by now
-        pending = [index for index in pending if not answers.get(index)]
-        if True in outcomes:
+        pending = [index for index in pending if index not in answers or not answers[index].holds]
+        if _Answer(holds=True) in outcomes:
             progressed, is_last = time.monotonic(), False
         if not pending or is_last or time.monotonic() >= deadline:
             break
@@ -64,10 +70,11 @@ def settle(checks: Sequence[Check], timeout_s: float, patience_s: float, since: 
         problem = f"{len(pending)} of {len(checks)} checks could not be evaluated ({silence})"
     elif pending and time.monotonic() - progressed < patience_s:
         problem = f"{len(pending)} of {len(checks)} checks did not hold yet, but the backlog was still draining"
-    return Settlement(len(checks), lost, problem)
+    failure = next((answers[index].failure for index in pending if index in answers), "")
+    return Settlement(len(checks), lost, problem, failure)
 
 
-def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> bool | str:
+def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> _Answer | str:
     """Return whether a check holds, or else why it gave no answer. That is empty if it was not called.
 
     The reason is saved in a history, so it omits an error's message, which may quote a response.
@@ -87,7 +94,14 @@ def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> 
             may_lack_connection and gaps.was_cut_since(since)
         ):
             return RELAY_FAILED
-    return answer
+    return answer if isinstance(answer, str) else _Answer(answer, _failure(attempt.error))
+
+
+def _failure(error: BaseException | None) -> str:
+    """Only an assertion's message was written by the user. That of another error may quote a response."""
+    if error is None:
+        return ""
+    return describe(error) if isinstance(error, AssertionError) else type(error).__name__
 
 
 def _answer(check: Check, attempt: Attempt) -> bool | str:

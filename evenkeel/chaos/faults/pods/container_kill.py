@@ -5,8 +5,8 @@ from __future__ import annotations
 from functools import partial
 
 from evenkeel.base.timing.waiting import run_concurrently
-from evenkeel.chaos.context.aim import LabelledPods, NamedPod
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.aim import LabelledPods, NamedPod, NamedWorkloads
+from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults import restarts
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
@@ -47,7 +47,7 @@ class ContainerKill(Fault):
     title = "kill a container"
     targets = {"any": "the default container, as for kubectl, of the application's Ready pod with the fewest restarts"}
     application_targets = tuple(targets)
-    aims = (NamedPod, LabelledPods)
+    aims = (NamedPod, LabelledPods, NamedWorkloads)
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC},
         permissions=(
@@ -67,7 +67,9 @@ class ContainerKill(Fault):
         """
         if isinstance(context.on, LabelledPods):
             return app_pods.labelled_victim(context, context.on.labels, target)
-        ready = app_pods.ready_pods(context, sort_key=lambda pod: (pod.restarts, pod.name))
+        ready, *others = [app_pods.ready_pods(app, lambda pod: (pod.restarts, pod.name)) for app in targeted(context)]
+        if others:
+            return Victim.from_pods(*(pods[0] for pods in (ready, *others)), reason="one of each workload")
         pod = ready[0]
         name = default_container(pod)
         if not any(status.name == name and status.container_id for status in pod.status.container_statuses or ()):

@@ -138,6 +138,22 @@ def reset_script(pods: Mapping[str, Groups], tag: str) -> str:
     return _in_pods(scripts, required=False)
 
 
+def dns_failure_script(uids: Iterable[str], tag: str) -> str:
+    """Return the script that drops the responses of DNS for those of these pods that are on the node."""
+    rule = "meta l4proto { tcp, udp } th sport 53 counter name hit0 drop"
+    table = "  counter hit0 { }\n" + nft_chain("responses", "input priority -10", [rule])
+    return _in_pods(dict.fromkeys(uids, f"$enter {nft_table_script(_edge_table(tag), table)}"), required=False)
+
+
+def counters_script(uids: Iterable[str], tag: str) -> str:
+    """Return the script that prints what `parse_states` reads, without the sockets."""
+    return _in_pods({uid: _list_table(uid, tag) for uid in uids}, required=False)
+
+
+def _list_table(uid: str, tag: str) -> str:
+    return f"echo 'pod {uid}'; $enter nft -n list table {_edge_table(tag)} 2> /dev/null"
+
+
 def cut_off_script(uid: str) -> str:
     """Return the script that drops all packets of a pod, except those between its own containers.
 
@@ -192,8 +208,7 @@ def state_script(pods: Mapping[str, Groups], tag: str) -> str:
     for uid, groups in pods.items():
         ports = sorted({each.port for group in groups.values() for each in group})
         selected = " or ".join(f"dport = :{port}" for port in ports)
-        listing = f"nft -n list table {_edge_table(tag)} 2> /dev/null"
-        scripts[uid] = f"echo 'pod {uid}'; $enter {listing}; $enter ss -tan '{selected}'"
+        scripts[uid] = f"{_list_table(uid, tag)}; $enter ss -tan '{selected}'"
     return _in_pods(scripts, required=False)
 
 

@@ -1,0 +1,124 @@
+"""What stays broken is a weakness of the service whose restart cures it. What ends with its fault may be advice."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from datetime import date
+from typing import Any
+
+import pytest
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.profile.acceptance import Acceptance
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import ADVICE, Stage, WeaknessKind
+from evenkeel.chaos.clients.functions.settling import Settlement, settle
+from evenkeel.chaos.history import pod_output
+from evenkeel.chaos.prove.causes import DNS
+from evenkeel.chaos.prove.model import PlannedFault
+from evenkeel.chaos.prove.trial import Requests, Trial
+from tests.chaos.prove.applications import application, service
+from tests.chaos.prove.trials import Failing, Rehearsal, hanging, journey, new_pod, old_pod, requests, trial
+
+WEB, DB, BLOG = "shop/web", "shop/db", "shop/blog"
+SHOP = application(
+    service(WEB, replicas=2),
+    service(DB),
+    service(BLOG, replicas=2),
+    calls=f"{WEB}>{DB}",
+    is_whole=True,
+    acceptance=Acceptance(accepts_advice=True),
+)
+
+
+def rehearse(kind: Scenario | Stage, target: str, *damaged: Requests, **fields: Any) -> Rehearsal:
+    """Return a run in which only the faults on one target do damage."""
+    healthy = {client.name: client for client in (requests(WEB), requests(BLOG), journey())}
+
+    def record(planned: PlannedFault) -> Trial:
+        if target not in planned.targets:
+            return trial(planned, *healthy.values())
+        return trial(planned, *(healthy | {client.name: client for client in damaged}).values(), **fields)
+
+    return Rehearsal(SHOP, kind).run(record)
+
+
+def keys(run: Rehearsal) -> list[tuple[str, str, str]]:
+    return [weakness.key for weakness in run.findings.weaknesses]
+
+
+def test_a_container_that_never_starts_again_is_a_weakness_although_no_request_fails() -> None:
+    run = rehearse(Stage.CRASH, WEB, failing={WEB}, restarted={WEB: True}, output={WEB: ["in use"], DB: ["other"]})
+    assert (keys(run), run.findings.weaknesses[0].output) == ([(WeaknessKind.NO_RECOVERY, WEB, "")], ["in use"])
+
+
+def test_requests_may_fail_only_for_as_long_as_dns_does() -> None:
+    assert rehearse(Stage.DNS, WEB, requests(WEB, Failing(1, 21))).exit_code == 0
+    lasting = rehearse(Stage.DNS, WEB, requests(WEB, Failing(1)), restarted={WEB: True})
+    assert keys(lasting) == [(WeaknessKind.NO_RECOVERY, WEB, DNS)]
+
+
+def test_a_service_that_makes_no_lookup_is_not_tested_by_a_dns_failure() -> None:
+    assert rehearse(Stage.DNS, WEB, unused=[WEB]).findings.tested == {}
+
+
+def test_a_broken_journey_blames_the_service_that_cures_it_and_the_other_targets_get_another_fault() -> None:
+    run = rehearse(Scenario.ROLLOUT, DB, journey(Failing(1)), resumed={"buy": WEB})
+    assert keys(run) == [(WeaknessKind.NO_RECOVERY, WEB, DB)]
+    assert run.findings.plan_result(run.untested).complete
+    assert [DB in fault.targets for fault in run.faults if BLOG in fault.targets] == [True, False]
+
+
+def test_work_that_is_wrong_until_a_caller_restarts_is_one_weakness_with_the_message_of_its_check() -> None:
+    def check() -> None:
+        raise AssertionError("delivered twice, password=hunter2")
+
+    run = rehearse(Scenario.ROLLOUT, DB, work={"buy": settle([check], 5, 0)}, resumed={"buy": WEB})
+    assert keys(run) == [(WeaknessKind.WORK_LOST, WEB, "")]
+    assert "delivered twice" in run.findings.weaknesses[0].evidence
+    assert "hunter2" not in run.findings.weaknesses[0].evidence
+
+
+@pytest.mark.parametrize(("control", "faults"), [((), 1), ((Failing(9, 9.5),), 2)], ids=["steady", "unsteady"])
+def test_what_nothing_cures_needs_no_repetition_while_the_control_group_works(
+    control: tuple[Failing, ...], faults: int
+) -> None:
+    sent = requests(WEB, Failing(1)), requests(BLOG, *control)
+    run = rehearse(Stage.DNS, WEB, *sent, restarted={WEB: False}, incurable=[WEB])
+    assert (len(run.faults), run.exit_code) == (faults, 1)
+
+
+def test_errors_that_end_whenever_a_new_pod_is_ready_are_not_ready_too_early() -> None:
+    pods = [new_pod(WEB, 8), replace(new_pod(WEB, 18), created=8), old_pod(WEB, deleted=8, exited=14)]
+    run = rehearse(Scenario.ROLLOUT, WEB, requests(WEB, Failing(2, 7), Failing(10, 17)), pods=pods)
+    assert keys(run) == [(WeaknessKind.FAILED_REQUESTS, WEB, "")]
+
+
+@pytest.mark.parametrize(("fail_on_advice", "code"), [(False, 0), (True, 1)])
+def test_a_long_timeout_fails_a_run_only_if_the_policy_asks(fail_on_advice: bool, code: int) -> None:
+    shop = replace(SHOP, acceptance=Acceptance.of(Profile(fail_on_advice=fail_on_advice), date.min))
+    run = Rehearsal(shop, Stage.SILENT).run(lambda planned: trial(planned, requests(WEB, hanging(1, 20))))
+    assert (keys(run), run.exit_code) == ([(WeaknessKind.MISSING_TIMEOUT, WEB, DB)], code)
+
+
+def test_advice_on_a_timeout_does_not_excuse_a_caller_that_hangs_for_good() -> None:
+    def record(planned: PlannedFault) -> Trial:
+        if planned.kind is Stage.SILENT:
+            return trial(planned, requests(WEB, hanging(1, 20)))
+        return trial(planned, requests(WEB, hanging(1)), restarted={WEB: True})
+
+    run = Rehearsal(SHOP, Stage.SILENT, Stage.GONE).run(record)
+    assert ([weakness.accepted_by for weakness in run.findings.weaknesses], run.exit_code) == ([ADVICE, ""], 1)
+
+
+def test_advice_does_not_hide_a_gap_in_the_measurement() -> None:
+    run = rehearse(Stage.SILENT, f"{WEB}={DB}", requests(WEB, hanging(1, 20)), work={"buy": Settlement(9, 0, "hung")})
+    assert ([weakness.accepted_by for weakness in run.findings.weaknesses], run.exit_code) == ([ADVICE], 5)
+
+
+def test_only_a_few_new_log_lines_are_quoted_and_no_credential() -> None:
+    usual = pod_output.lines_by_shape(["10:00 GET /a1 took 3ms"])
+    log = "10:07 GET /b22 took 41ms\n10:08 NOSCRIPT\n10:09 NOSCRIPT\nno postgres://app:hunter2@db/shop"
+    assert pod_output.new_lines([log], usual) == ["10:09 NOSCRIPT", "no postgres://db/shop"]
+    flood = pod_output.new_lines("x " * length for length in range(200, 220))
+    assert list(map(len, flood)) == [pod_output.MAX_LINE_LENGTH] * pod_output.MAX_NEW_LINES
