@@ -74,7 +74,8 @@ def test_every_fault_hits_what_it_is_aimed_at_or_rejects_that_kind(
     api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(edge_filters, "require_tools", lambda *_: None)
-    api.objects[f"{PODS}/web-1"]["status"]["containerStatuses"] = [{"name": "web", "containerID": "containerd://1"}]
+    for pod in api.list_objects(PODS):
+        pod["status"]["containerStatuses"] = [{"name": "web", "containerID": "containerd://1"}]
     expected: dict[Aim, tuple[str, ...]] = {  # no fault would choose these by itself
         NamedPod("reference", "web-1"): ("worker-3",),
         NamedNode("worker-3"): ("worker-3",),

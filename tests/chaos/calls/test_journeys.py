@@ -21,7 +21,7 @@ import pytest
 import requests
 
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError
-from evenkeel.chaos.clients.functions.settling import settle
+from evenkeel.chaos.clients.functions.settling import Settlement, settle
 from evenkeel.chaos.safety.process import Process, await_end
 from evenkeel.testing import Chaos, eventually
 
@@ -144,14 +144,14 @@ def asserts_without_failing() -> None:
     ids=["none", "true", "zero", "empty", "failure", "raises", "missing file"],
 )
 def test_what_holds(check: Callable[[], object], lost: int) -> None:
-    assert settle([check], timeout_s=10, patience_s=0) == (1, lost, "")
+    assert settle([check], timeout_s=10, patience_s=0)[:3] == (1, lost, "")
 
 
 def test_checks_that_hold_do_not_vouch_for_one_without_an_answer(never: threading.Event) -> None:
     for silent in (refused, never.wait, lambda: (False for _ in "a")):
-        _, lost, problem = settle([lambda: True, silent], timeout_s=0.3, patience_s=0.2)
+        _, lost, problem, _ = settle([lambda: True, silent], timeout_s=0.3, patience_s=0.2)
         assert (lost, problem[:36]) == (0, "1 of 2 checks could not be evaluated")
-    assert settle([lambda: False, refused], timeout_s=10, patience_s=0) == (2, 1, "")
+    assert settle([lambda: False, refused], timeout_s=10, patience_s=0) == Settlement(2, 1, "")
 
 
 def test_a_settlement_does_not_quote_what_a_check_has_received() -> None:
@@ -166,13 +166,13 @@ def test_a_backlog_that_drains_is_no_loss_but_the_wait_is_bounded() -> None:
         now = time.monotonic()
         return [partial(lambda due: time.monotonic() > due, now + job / 10) for job in range(jobs)]
 
-    assert settle(backlog(15), timeout_s=10, patience_s=1) == (15, 0, "")
+    assert settle(backlog(15), timeout_s=10, patience_s=1) == Settlement(15, 0, "")
     assert "still draining" in settle(backlog(60), timeout_s=10, patience_s=0.7).problem
 
 
 def test_checks_run_at_once() -> None:
     barrier = threading.Barrier(8)
-    assert settle([lambda: barrier.wait(5) >= 0] * 8, timeout_s=10, patience_s=0) == (8, 0, "")
+    assert settle([lambda: barrier.wait(5) >= 0] * 8, timeout_s=10, patience_s=0) == Settlement(8, 0, "")
 
 
 def test_only_calls_that_ended_in_time_and_in_the_period_are_settled() -> None:
@@ -187,8 +187,8 @@ def test_only_calls_that_ended_in_time_and_in_the_period_are_settled() -> None:
     with started(submit, timeout_s=0.3) as journey:
         eventually(lambda: len(journey.history(0).calls) > 6, within_s=30)
     calls = [call for call in journey.history(0).calls if call.ok]
-    assert journey.settle(math.inf, 0) == (len(calls), 0, "")
-    assert journey.settle(calls[3].start, 0, since=calls[1].start) == (2, 0, "")
+    assert journey.settle(math.inf, 0) == Settlement(len(calls), 0, "")
+    assert journey.settle(calls[3].start, 0, since=calls[1].start) == Settlement(2, 0, "")
     journey.forget(calls[1].start)
     assert journey.settle(calls[3].start, 0).accepted == 2
 
@@ -199,7 +199,7 @@ def test_a_function_is_imported_with_its_neighbours_only_at_the_start() -> None:
     Path("own/journey_neighbour.py").write_text("def check(): return False")
     Path("own/steps.py").write_text("from journey_neighbour import check\ndef buy(): return check")
     with started(journey.reference) as journey:
-        accepted, lost, _ = journey.settle(math.inf, 0)
+        accepted, lost, *_ = journey.settle(math.inf, 0)
     assert (journey.name, lost) == ("buy", accepted)
     assert accepted
 
