@@ -74,8 +74,9 @@ def test_every_fault_hits_what_it_is_aimed_at_or_rejects_that_kind(
     api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(edge_filters, "require_tools", lambda *_: None)
-    for pod in api.list_objects(PODS):
-        pod["status"]["containerStatuses"] = [{"name": "web", "containerID": "containerd://1"}]
+    for manifest in api.list_objects(PODS):
+        manifest["status"]["containerStatuses"] = [{"name": "web", "containerID": "containerd://1"}]
+        manifest["status"]["podIP"] = "10.0.0.1"
     expected: dict[Aim, tuple[str, ...]] = {  # no fault would choose these by itself
         NamedPod("reference", "web-1"): ("worker-3",),
         NamedNode("worker-3"): ("worker-3",),
