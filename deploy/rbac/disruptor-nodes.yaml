@@ -2,7 +2,7 @@
 # Generated: evenkeel cluster role --fault all > deploy/rbac/disruptor-nodes.yaml
 #
 # Exactly what these faults declare, and what the runner itself does (it keeps its Lease, its probes' ConfigMaps and the
-# pods that probe from inside in the namespace evenkeel): F-01, F-02, F-03, F-04, F-05, F-06, F-07, F-08, F-09, F-10, F-11, F-12, F-13, F-17, F-18, F-19, F-21, F-22, F-23, F-24, F-25, F-26, F-27, F-28, F-29, F-30, F-32, F-43, F-44, F-46, F-47, F-48, F-49, F-50, F-51, F-52, F-53, F-60, F-61, F-62.
+# pods that probe from inside in the namespace evenkeel): F-01, F-02, F-03, F-04, F-05, F-06, F-07, F-08, F-09, F-10, F-11, F-12, F-13, F-17, F-18, F-19, F-21, F-22, F-23, F-24, F-25, F-26, F-27, F-28, F-29, F-30, F-32, F-43, F-44, F-46, F-47, F-48, F-49, F-50, F-51, F-52, F-53, F-54, F-55, F-60, F-61, F-62.
 # For fewer faults, or other applications: evenkeel cluster role --fault F-01 --app shop/cart,statefulset/shop/db
 # The audits before and after each fault read more: bind evenkeel-auditor (auditor.yaml) to the same account.
 ---

@@ -40,7 +40,7 @@ EDGE_OPTIONS: options.OptionGroup = {
     "edges": options.option(
         list[str],
         [],
-        "For dependency-block and dependency-delay: a workload, as for --app, and the [NAMESPACE/]SERVICE or HOST:PORT "
+        "For the dependency-* faults: a workload, as for --app, and the [NAMESPACE/]SERVICE or HOST:PORT "
         "that it calls; may be repeated.",
         "--edge",
         metavar="CALLER=DEPENDENCY",

@@ -19,6 +19,7 @@ from evenkeel.chaos.experiment.steps import consent, injection, preparation, sel
 from evenkeel.chaos.faults import catalogue, retries
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.network import edge_filters
+from evenkeel.chaos.faults.pods import process_kill
 from evenkeel.chaos.faults.pods.pod_kill import PodKill
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.prove import experiments
@@ -74,6 +75,7 @@ def test_every_fault_hits_what_it_is_aimed_at_or_rejects_that_kind(
     api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(edge_filters, "require_tools", lambda *_: None)
+    monkeypatch.setattr(process_kill, "_choose", lambda *_: None)
     for manifest in api.list_objects(PODS):
         manifest["status"]["containerStatuses"] = [{"name": "web", "containerID": "containerd://1"}]
         manifest["status"]["podIP"] = "10.0.0.1"

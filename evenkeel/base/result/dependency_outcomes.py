@@ -1,4 +1,4 @@
-"""What a caller did while one of its dependencies was blocked or delayed, and afterwards."""
+"""What a caller did while one of its dependencies was impaired, and afterwards."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ class Impairment(StrEnum):
 
     BLOCK = "block"
     DELAY = "delay"
+    RESPONSE_LOSS = "response-loss"
 
 
 class Response(StrEnum):
@@ -60,5 +61,5 @@ class DependencyOutcome(Struct, kw_only=True, frozen=True):
 
     @property
     def strength(self) -> Strength | None:
-        """`hard` or `soft`; None if it is unknown. A delay does not show what the loss of the dependency does."""
+        """`hard` or `soft`; None if it is unknown. Only a block shows what the loss of the dependency does."""
         return self.response.strength if self.impairment is Impairment.BLOCK else None

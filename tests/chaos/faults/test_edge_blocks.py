@@ -16,6 +16,7 @@ from evenkeel.chaos.context import edges
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import sustaining
 from evenkeel.chaos.faults.network.dependency_block import DependencyBlock
+from evenkeel.kube.clusters.nodes import pod_filter
 from evenkeel.testing import Chaos
 from tests.chaos.fake_api import PODS, FakeApi
 from tests.chaos.faults.test_unresponsive_pods import SERVER, pod, soon  # noqa: F401 fixture
@@ -55,6 +56,16 @@ def reaches(api: FakeApi, request: pytest.FixtureRequest) -> Reaches:
 @pytest.fixture
 def chaos(reaches: Reaches, settings: Settings, request: pytest.FixtureRequest) -> Chaos:
     return Chaos(structs.replace(settings, accept_outage=True), request)
+
+
+def test_responses_that_pass_after_the_loss_are_no_escape(
+    chaos: Chaos, reaches: Reaches, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(pod_filter, "LOSS_S", 6)
+    with chaos.fault("dependency-response-loss", edges=[TO_SERVICE, TO_NAME]):
+        assert not reaches(CLUSTER_IP)
+        assert not reaches(EXTERNAL)
+        assert soon(lambda: reaches(CLUSTER_IP) and reaches(ENDPOINT) and reaches(EXTERNAL))
 
 
 def test_nested_faults_begin_without_traffic_and_end_separately(chaos: Chaos, reaches: Reaches) -> None:

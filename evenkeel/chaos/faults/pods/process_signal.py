@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
@@ -62,6 +62,62 @@ class ProcessChoice:
             raise NoVictimError(f"{place} has no such process; it runs {_listed(processes) or 'none'}") from None
 
 
+@dataclass(eq=False)
+class HitContainer:
+    """A running container in which one process gets a signal, and what has become of that process."""
+
+    pod: Victim
+    name: str
+    runtime_id: str
+    main: Process | None = None
+    receiver: Process | None = None
+    ended_at: float = NEVER  # when the receiver was first seen to have ended
+
+    @classmethod
+    def of(cls, pod: Pod, name: str) -> HitContainer:
+        """Return a container of the pod. Raises `NoVictimError` if it does not run."""
+        victim, running = Victim.from_pods(pod), unresponsive.running_containers(pod)
+        if not running.get(name):  # an empty id would match every process of the node
+            raise NoVictimError(f"{victim} runs no container {name}; choose from {', '.join(running)}")
+        return cls(victim, name, running[name])
+
+    def __str__(self) -> str:
+        return f"container {self.name} of {self.pod}"
+
+    def processes(self, context: ExperimentContext, command: str = "") -> list[Process]:
+        """Return its processes, the main one first. Raises `ClusterError`."""
+        return signals.parse(shell(context.cluster, self.pod.node, signals.list_script(self.runtime_id, command)))
+
+    def state(self, context: ExperimentContext, signal: Signal) -> str:
+        """Return the state of the receiver. Raises `ClusterError`."""
+        process = _find(self.receiver, self.processes(context))
+        if process is None:
+            return ENDED
+        if process.is_stopped:
+            return STOPPED
+        return PENDING if signal.is_in(process.pending) else RUNNING
+
+    def has_settled(self, observation: Observation, signal: Signal) -> bool:
+        """Return whether the pod is Ready after its reaction. A replacement is left to the wait for health."""
+        with suppress(ClusterError):  # any request can fail in a disrupted cluster, and this is asked again
+            pod = observation.context.pod(self.pod.namespace, self.pod.name)
+            if pod is None or pod.metadata.uid != self.pod.uid or pod.finished:
+                return True
+            return pod.ready and self._has_reacted(observation, pod, signal)
+        return False
+
+    def _has_reacted(self, observation: Observation, pod: Pod, signal: Signal) -> bool:
+        now = time.monotonic()
+        processes = self.processes(observation.context)
+        if not _find(self.main, processes):  # until the kubelet reports a new container, the pod's status is stale
+            return unresponsive.running_containers(pod).get(self.name) not in (None, self.runtime_id)
+        if _find(self.receiver, processes):
+            grace_s = pod.spec.grace_seconds if signal in SHUTDOWN_SIGNALS else 0
+            return now - observation.injected >= max(grace_s, REACTION_S)
+        self.ended_at = min(self.ended_at, now)
+        return now - self.ended_at >= REACTION_S
+
+
 class ProcessSignal(Fault):
     """One process of a container gets a signal. An instance runs once."""
 
@@ -76,10 +132,11 @@ class ProcessSignal(Fault):
         self.title = f"send {signal} to a process"
         self._signal = signal
         self._choice = choice
-        self._ended_at = NEVER
         if signal.stops:
             self.timing, self.observers = unresponsive.TIMING, unresponsive.OBSERVERS
-            self.persistence = Persistence(lambda context, victim: self._state(context, victim) in (STOPPED, ENDED))
+            self.persistence = Persistence(
+                lambda context, _: self._container.state(context, signal) in (STOPPED, ENDED)
+            )
         else:
             self.timing = Timing(observe_s=(0, unresponsive.TIMING.healthy_within_s))
             self.observers = (unresponsive.STEPS, Until(self._has_settled))
@@ -88,20 +145,16 @@ class ProcessSignal(Fault):
     def select(self, context: ExperimentContext, target: str) -> Victim:
         pod = app_pods.ready_pods(context, sort_key=lambda pod: (pod.restarts, pod.name))[0]
         container = self._choice.container or default_container(pod)
-        victim = Victim.from_pods(pod)
-        running = unresponsive.running_containers(pod)
-        self._container_id = running.get(container, "")
-        if not self._container_id:  # an empty id would match every process of the node
-            raise NoVictimError(f"{victim} runs no container {container}; choose from {', '.join(running)}")
-        processes = self._processes(context, victim, self._choice.process or "")
-        self._process = self._choice.among(processes, f"container {container} of {victim}")
-        self._main = processes[0]
+        self._container = HitContainer.of(pod, container)
+        processes = self._container.processes(context, self._choice.process or "")
+        self._process = self._choice.among(processes, str(self._container))
+        self._container.main, self._container.receiver = processes[0], self._process
         victim = Victim.from_pods(pod, container=container, reason=f"{self._process} in container {container}")
         self._receiver(processes, victim)
         return victim
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        processes = self._processes(context, victim)
+        processes = self._container.processes(context)
         self._process = self._receiver(processes, victim)
         script = signals.send_script(self._process, self._signal)
         if not self._signal.stops:
@@ -109,13 +162,13 @@ class ProcessSignal(Fault):
             return
         name = process_freeze.timer_name(victim.uid)
         # A parent such as `su` stops itself when its child stops, so the rollback must continue it too.
-        family = [process.identity for process in _with_ancestors(self._process, processes) if not process.is_stopped]
+        family = [each.identity for each in signals.with_ancestors(self._process, processes) if not each.is_stopped]
         script = freezing.record_script(name, family) + script
         context.cluster.change_node(victim.node, name, script, freezing.rollback_script(name))
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         is_handled = self._process.disposition(self._signal) is Disposition.HANDLED
-        return {"process": self._state(context, victim), "handles the signal": is_handled}
+        return {"process": self._container.state(context, self._signal), "handles the signal": is_handled}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether the signal had its effect. One for a handler was delivered unless it is pending."""
@@ -126,9 +179,6 @@ class ProcessSignal(Fault):
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback | None:
         return process_freeze.ProcessFreeze().rollback(context, victim) if self._signal.stops else None
 
-    def _processes(self, context: ExperimentContext, victim: Victim, command: str = "") -> list[Process]:
-        return signals.parse(shell(context.cluster, victim.node, signals.list_script(self._container_id, command)))
-
     def _receiver(self, processes: Sequence[Process], victim: Victim) -> Process:
         """Return the chosen process as it is now. Raises `ClusterError` if the signal would do nothing to it."""
         process = _find(self._process, processes)
@@ -138,46 +188,12 @@ class ProcessSignal(Fault):
             raise UnprovenError(f"{self._signal} was not sent to {victim}: {reason}")
         return process
 
-    def _state(self, context: ExperimentContext, victim: Victim) -> str:
-        process = _find(self._process, self._processes(context, victim))
-        if process is None:
-            return ENDED
-        if process.is_stopped:
-            return STOPPED
-        return PENDING if self._signal.is_in(process.pending) else RUNNING
-
     def _has_settled(self, observation: Observation) -> bool:
-        """Return whether the pod is Ready after its reaction. A replacement is left to the wait for health."""
-        victim = observation.victim
-        with suppress(ClusterError):  # any request can fail in a disrupted cluster, and this is asked again
-            pod = observation.context.pod(victim.namespace, victim.name)
-            if pod is None or pod.metadata.uid != victim.uid or pod.finished:
-                return True
-            return pod.ready and self._has_reacted(observation, pod)
-        return False
-
-    def _has_reacted(self, observation: Observation, pod: Pod) -> bool:
-        now = time.monotonic()
-        processes = self._processes(observation.context, observation.victim)
-        if not _find(self._main, processes):  # until the kubelet reports a new container, the pod's status is stale
-            running_id = unresponsive.running_containers(pod).get(observation.victim.container)
-            return running_id not in (None, self._container_id)
-        if _find(self._process, processes):
-            grace_s = pod.spec.grace_seconds if self._signal in SHUTDOWN_SIGNALS else 0
-            return now - observation.injected >= max(grace_s, REACTION_S)
-        self._ended_at = min(self._ended_at, now)
-        return now - self._ended_at >= REACTION_S
+        return self._container.has_settled(observation, self._signal)
 
 
-def _find(wanted: Process, processes: Sequence[Process]) -> Process | None:
-    return next((process for process in processes if process.identity == wanted.identity), None)
-
-
-def _with_ancestors(process: Process | None, processes: Sequence[Process]) -> Iterator[Process]:
-    by_pid = {other.pid: other for other in processes}
-    while process is not None:
-        yield process
-        process = by_pid.pop(process.parent, None)
+def _find(wanted: Process | None, processes: Sequence[Process]) -> Process | None:
+    return next((process for process in processes if wanted and process.identity == wanted.identity), None)
 
 
 def _listed(processes: Sequence[Process]) -> str:

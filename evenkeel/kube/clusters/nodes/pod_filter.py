@@ -1,8 +1,8 @@
 """Blocks or delays one pod's traffic, or a part of it, with nftables rules in the pod's own network namespace.
 
 There the rules see no other pod's traffic, survive a restart of a container, and depend on neither the network plugin
-nor the mode of kube-proxy. They are stateless, so they also hit established connections. They run after the pod's NAT
-rules, so they hit what a mesh sidecar sends, and the sidecar's timeouts and retries take part.
+nor the mode of kube-proxy. They need no conntrack, so they also hit established connections. They run after the pod's
+NAT rules, so they hit what a mesh sidecar sends, and the sidecar's timeouts and retries take part.
 
 A `tag` names the table of one fault, so that several faults can filter the same pod.
 """
@@ -21,6 +21,8 @@ from evenkeel.kube.clusters.nodes.partition import nft_chain, nft_table_script
 NFT_TABLE = "inet evenkeel_edge"
 HOLD_MS = 500
 """For how long a delay drops a TCP segment. The sender's next attempt after that passes."""
+LOSS_S = 10
+"""For how long after its installation a filter loses responses."""
 TOOLS = {"nft": "nftables", "nsenter": "util-linux", "ss": "iproute2"}
 """The programs that a node needs, with their packages."""
 MISSING_TOOLS_SCRIPT = f"for tool in {' '.join(TOOLS)}; do command -v $tool > /dev/null || echo $tool; done"
@@ -37,6 +39,16 @@ pod_namespace() {
   return 1
 }
 """
+# `reset_dead NAMESPACE TABLE` stops a loss of responses, and resets its dead connections. It skips other tables.
+_RESET_DEAD = r"""reset_dead() {
+  nsenter --net="$1" nft "flush set $2 losing" || return 0
+  for family in ip ip6; do nsenter --net="$1" nft -n "list set $2 dead_$family"; done |
+    grep -oE '[0-9a-f:.]+ \. [0-9]+ \. [0-9]+' |
+    sed -E 's/(.*) \. (.*) \. (.*)/( dst [\1]:\2 and sport = :\3 )/' | xargs -r -n 800 | sed 's/) (/) or (/g' |
+    while read -r sockets; do nsenter --net="$1" ss --kill -tn "$sockets"; done
+} > /dev/null 2>&1
+"""
+_MAX_HEADER_BYTES = 120  # of IP and TCP together
 _FAMILIES = {4: "ip", 6: "ip6"}
 _UID = re.compile(r"[\w-]+", re.ASCII)
 
@@ -118,6 +130,35 @@ def delay_script(pods: Mapping[str, Groups], tag: str) -> str:
     return _in_pods(scripts, required=True)
 
 
+def response_loss_script(pods: Mapping[str, Groups], tag: str) -> str:
+    """Return the script that, for `LOSS_S`, drops the TCP data that these pods get from their destinations.
+
+    A connection that has lost data is dead: it receives nothing at all until `rollback_script` resets it.
+    """
+    sets = f"  set losing {{ type inet_proto; flags timeout; elements = {{ tcp timeout {LOSS_S}s }}; }}\n"
+    for version, family in _FAMILIES.items():
+        key = f"ipv{version}_addr . inet_service . inet_service"
+        sets += f"  set dead_{family} {{ type {key}; flags dynamic; size 65535; }}\n"
+    inbound = {family: f"{family} saddr . tcp sport . tcp dport" for family in _FAMILIES.values()}
+    # A new connection may get the port of a dead one that the pod has closed.
+    revivals = [
+        f"tcp flags & syn != 0 delete @dead_{family} {{ {family} daddr . tcp dport . tcp sport }}" for family in inbound
+    ]
+    scripts = {}
+    for uid, groups in pods.items():
+        rules = ['iifname "lo" accept', *(f"{key} @dead_{family} drop" for family, key in inbound.items())]
+        rules += [
+            f"{match} meta l4proto @losing {has_data} add @dead_{family} {{ {key} }} counter name hit{number} drop"
+            for number in groups
+            for match, (family, key) in zip(_matches(number, "s"), inbound.items(), strict=True)
+            # Only the last segment of a long response has the flag.
+            for has_data in ("tcp flags & psh != 0", f"meta length > {_MAX_HEADER_BYTES}")
+        ]
+        chains = sets + "".join(_chain(f"group{number}", revivals) for number in groups)
+        scripts[uid] = _table_script(groups, chains + nft_chain("responses", "input priority -10", rules), tag)
+    return _in_pods(scripts, required=True)
+
+
 def reset_script(pods: Mapping[str, Groups], tag: str) -> str:
     """Return the script that turns a block into a refusal, and resets the pods' connections to their destinations.
 
@@ -186,16 +227,17 @@ def in_pod_script(uid: str, script: str) -> str:
 
 
 def rollback_script(uids: Iterable[str], tag: str) -> str:
-    """Return the script that removes one fault's block or delay from these pods, if they have it."""
+    """Return the script that removes one fault's filter from these pods, after resetting its dead connections."""
     return _removal_script(uids, _edge_table(tag))
 
 
 def _removal_script(uids: Iterable[str], table: str) -> str:
     """A pod's namespace can outlive all its processes, so the namespaces that the runtime keeps are searched too."""
     return f"""\
-{_FIND_NAMESPACE}status=0
+{_FIND_NAMESPACE}{_RESET_DEAD}status=0
 for path in $(for uid in {" ".join(map(checked_uid, uids))}; do pod_namespace $uid || ls -d /run/netns/*; done 2>&-); do
   if nsenter --net="$path" nft list table {table} > /dev/null 2>&1; then
+    reset_dead "$path" '{table}'
     nsenter --net="$path" nft 'add table {table}; delete table {table}' || status=1
   fi
 done

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 import re
 import shlex
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import Enum, IntEnum, auto
 
 from evenkeel.kube.clusters.nodes.freezing import INSPECT_SCRIPT, IS_OF_RUNTIME
 
-_LINE = re.compile(r"^(\d+) (\d+) (\d+) (\d+) (\w*[RSDTt]\w*) ((?:[0-9a-f]+ ){4})(yes|no) (.*)$", re.MULTILINE)
+ENDED_EXIT_CODE = 3
+_LINE = re.compile(r"^(\d+) (\d+) (\d+) (\d+) (\d+) (\w*[RSDTt]\w*) ((?:[0-9a-f]+ ){4})(yes|no) (.*)$", re.MULTILINE)
 
 
 class Signal(IntEnum):
@@ -72,6 +74,7 @@ class Process:
     parent: int
     container_pid: int
     started: int  # in clock ticks since the boot; it tells the process from a later one with the same PID
+    resident_kib: int
     name: str
     states: str  # a letter for each thread
     matches_command: bool
@@ -114,16 +117,17 @@ def list_script(container_id: str, command: str = "") -> str:
   inspect $pid
   if {matches}; then matches=yes; else matches=no; fi
   cat /proc/$pid/status | {{
-    masks=
+    masks= resident=0
     while read -r key value; do
       case $key in
         Name:) name=$value ;;
         PPid:) parent=$value ;;
         NSpid:) inner=${{value##*[!0-9]}} ;;
+        VmRSS:) resident=${{value%% *}} ;;
         ShdPnd: | SigBlk: | SigIgn: | SigCgt:) masks="$masks$value " ;;
       esac
     done
-    printf '%s\\n' "$pid $parent $inner $started $states $masks$matches $name"
+    printf '%s\\n' "$pid $parent $inner $started $resident $states $masks$matches $name"
   }}
 done 2> /dev/null | tr -cd '\\n -~'
 """
@@ -132,17 +136,31 @@ done 2> /dev/null | tr -cd '\\n -~'
 def parse(listing: str) -> list[Process]:
     """Return the processes that have not ended, the oldest first. That one is the container's main process."""
     processes = []
-    for pid, parent, container_pid, started, states, masks, matches, name in _LINE.findall(listing):
+    for pid, parent, container_pid, started, resident, states, masks, matches, name in _LINE.findall(listing):
         pending, blocked, ignored, caught = (int(mask, 16) for mask in masks.split())
-        numbers = int(pid), int(parent), int(container_pid), int(started)
+        numbers = int(pid), int(parent), int(container_pid), int(started), int(resident)
         processes.append(Process(*numbers, name, states, matches == "yes", pending, ignored, caught | blocked))
     return sorted(processes, key=lambda process: (process.started, process.pid))
 
 
+def with_ancestors(process: Process | None, processes: Sequence[Process]) -> Iterator[Process]:
+    """Yield a process, its parent, and so on, as far as they are among `processes`."""
+    by_pid = {other.pid: other for other in processes}
+    while process is not None:
+        yield process
+        process = by_pid.pop(process.parent, None)
+
+
+def largest_descendant(processes: Sequence[Process]) -> Process | None:
+    """Return the main process's descendant with the most resident memory. The runtime is the parent of an exec."""
+    descendants = [each for each in processes[1:] if processes[0] in with_ancestors(each, processes)]
+    return max(descendants, key=lambda process: process.resident_kib, default=None)
+
+
 def send_script(process: Process, signal: Signal) -> str:
-    """Return the script that signals exactly this process, and fails if it has ended."""
+    """Return the script that signals exactly this process, and fails with `ENDED_EXIT_CODE` if it has ended."""
     return f"""\
 {INSPECT_SCRIPT}inspect {process.pid}
-[ "$started" = {process.started} ] || {{ echo "the process has ended" >&2; exit 1; }}
+[ "$started" = {process.started} ] || {{ echo "the process has ended" >&2; exit {ENDED_EXIT_CODE}; }}
 kill -{signal.name} {process.pid}
 """

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 import subprocess
 import sys
+import time
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -144,6 +145,54 @@ def test_delay_holds_back_every_request_and_loses_none(call: Call, node_one: Mac
     assert min(seconds for _, seconds in replies) >= pod_filter.HOLD_MS / 1000 - 0.01  # the kernel counts in ticks
     assert call("other-port", port=81)[0] == "ok"
     assert state(node_one).hit_packets == {0: 3, 1: 0}
+
+
+@pytest.mark.parametrize("host", [SERVER, f"::ffff:{SERVER}", SERVER_IPV6])
+def test_only_connections_that_lost_a_response_stay_dead_and_are_reset(
+    call: Call, node_one: Machine, host: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(pod_filter, "LOSS_S", 3)
+    assert call("old", host)[0] == call("idle", host)[0] == "ok"
+    node_one.check_output(pod_filter.response_loss_script(PODS, TAG))
+    assert state(node_one).hit_packets == {0: 0, 1: 0}
+    assert call("old", host, timeout_s=0.2)[0] == call("new", host, timeout_s=0.2)[0] == "TimeoutError"
+    assert call("other-port", host, port=81)[0] == "ok"
+    time.sleep(3)
+    assert call("idle", host)[0] == call("later", host)[0] == "ok"
+    assert call("old", host, timeout_s=1)[0] == "TimeoutError"
+    assert state(node_one).hit_packets == {0: 2, 1: 0}
+    for _ in range(2):
+        node_one.check_output(pod_filter.rollback_script([UID], TAG))
+    assert state(node_one).hit_packets == {}
+    assert call("old", host)[0] == call("new", host)[0] == "ConnectionAbortedError"
+    assert call("idle", host)[0] == call("later", host)[0] == call("other-port", host, port=81)[0] == "ok"
+
+
+def test_a_request_whose_response_is_lost_has_arrived(call: Call, node_one: Machine, node_two: Machine) -> None:
+    node_one.check_output(pod_filter.response_loss_script(PODS, TAG))
+    assert call("new", timeout_s=0.5)[0] == "TimeoutError"
+    assert "bytes_received:1 " in node_two.check_output("ss -tin 'sport = :80'")
+
+
+def test_a_rollback_without_dead_connections_resets_none(call: Call, node_one: Machine) -> None:
+    assert call("idle")[0] == "ok"
+    node_one.check_output(pod_filter.response_loss_script(PODS, TAG))
+    node_one.check_output(pod_filter.rollback_script([UID], TAG))
+    assert call("idle")[0] == "ok"
+
+
+def test_a_new_connection_works_on_the_port_of_a_dead_one(
+    call: Call, node_one: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(pod_filter, "LOSS_S", 2)
+    one_port = "echo 40000 40000 > /proc/sys/net/ipv4/ip_local_port_range"
+    node_one.check_output(pod_filter.in_pod_script(UID, one_port))
+    node_one.check_output(pod_filter.response_loss_script(PODS, TAG))
+    assert call("dead", timeout_s=0.2)[0] == "TimeoutError"
+    node_one.check_output(pod_filter.in_pod_script(UID, "ss --kill -tn 'sport = :40000'"))
+    time.sleep(2)
+    assert call("new")[0] == "ok"
+    assert [each.local_port for each in state(node_one).connections] == [40000]
 
 
 def test_timer_on_the_node_removes_the_filter(call: Call, node_one: Machine) -> None:

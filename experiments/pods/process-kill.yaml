@@ -1,0 +1,28 @@
+title: A child process of the application is killed
+description: >-
+  As in an OOM kill, the descendant of a container's main process with the most resident memory gets SIGKILL. The
+  main process must replace it, or exit so that the kubelet restarts the container. The other pods must keep
+  serving.
+tags: [F-55]
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
+  - name: evenkeel
+    provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: The application runs all of its replicas
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+method:
+  - type: action
+    name: process-kill
+    provider:
+      type: python
+      module: evenkeel.chaos.toolkit
+      func: run_fault
+      arguments: {fault: F-55, target: any, observe_s: [0, 360]}
