@@ -133,7 +133,9 @@ def delay_script(pods: Mapping[str, Groups], tag: str) -> str:
 def response_loss_script(pods: Mapping[str, Groups], tag: str) -> str:
     """Return the script that, for `LOSS_S`, drops the TCP data that these pods get from their destinations.
 
-    A connection that has lost data is dead: it receives nothing at all until `rollback_script` resets it.
+    A connection that has lost data is dead: it receives nothing at all until `rollback_script` resets it. A quick
+    response carries the acknowledgement of its request. The pod then retransmits instead of sending keep-alives, so
+    only a timeout, such as TCP_USER_TIMEOUT, detects the loss soon.
     """
     sets = f"  set losing {{ type inet_proto; flags timeout; elements = {{ tcp timeout {LOSS_S}s }}; }}\n"
     for version, family in _FAMILIES.items():
