@@ -72,6 +72,7 @@ nav:
       - explanation/simulation.md
       - explanation/safety.md
       - explanation/measurements.md
+      - explanation/prove.md
       - explanation/public-applications.md
       - explanation/architecture.md
       - explanation/walkthroughs.md

@@ -198,7 +198,8 @@ def _plan_result(saved: PlanResult, findings: Findings) -> PlanResult:
     further = [Untested(tested.subject, Omission.NOT_MEASURED, "it needs another fault") for tested in saved.tested]
     omissions = {untested.subject: untested for untested in (*further, *saved.untested)}
     pending = [omissions[subject] for subject in findings.pending(omissions) if subject in omissions]
-    planned = findings.plan_result([*findings.unmeasured.values(), *pending], saved.notes)
+    unmeasured = [untested for subject, untested in findings.unmeasured.items() if subject in omissions]
+    planned = findings.plan_result([*unmeasured, *pending], saved.notes)
     return replace(planned, gaps=saved.gaps, services=saved.services, left_broken=saved.left_broken)
 
 

@@ -9,7 +9,7 @@ from textwrap import shorten
 
 from evenkeel.base.result.measurement import LOAD_CHECK, TRAFFIC_KIND, Agreement, Measurement
 from evenkeel.base.result.model import Run
-from evenkeel.base.result.plan import PlanResult, Untested, WeaknessKind
+from evenkeel.base.result.plan import PlanResult, Stage, Untested, WeaknessKind
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.experiment import runner
@@ -41,6 +41,7 @@ CAVEATS = {
     Caveat.SHARED_PORT: "External addresses with one port may be one host, so they were disturbed together: {}.",
     Caveat.RELAY_INTERRUPTED: "The relay was interrupted, so for some seconds only probes measured: {}.",
     Caveat.NO_CRASH: "Killed pods got SIGTERM. To test a crash, use --fault container-kill.",
+    Caveat.NO_OVERLAP: "A journey through {} is a test, or fails if its calls overlap, so they did not.",
 }
 NOTE_WIDTH = 145  # two lines
 MAX_LINES = 6  # of each list below the weaknesses; the report has all
@@ -161,8 +162,9 @@ def notes(findings: Findings, gaps: Sequence[str]) -> list[str]:
     lines = []
     if findings.overloads:
         lines.append(f"{count(findings.overloads, 'fault')} overloaded the cluster, and blamed nothing.")
+    crashed = {(Caveat.NO_CRASH, subject.service) for subject in findings.tested if subject.stage is Stage.CRASH}
     for caveat, text in CAVEATS.items():
-        if names := sorted(name for each, name in findings.caveats if each is caveat):
+        if names := sorted(name for each, name in findings.caveats - crashed if each is caveat):
             lines.append(text.format(join_truncated(names)))
     wrong = {each.subject: each for each in findings.cells if each.measurement and each.measurement.refuted}
     if wrong:

@@ -16,6 +16,8 @@ _ACTIONS: Mapping[Scenario | Stage, str] = {
     Stage.GONE: "let a pod of {} vanish",
     Stage.AWAY_AT_START: "start the callers of {} without it",
     Stage.RESTARTED: "restart the prerequisite {}",
+    Stage.LOST_RESPONSES: "lose the responses of {}",
+    Stage.PROCESS: "kill a process of {}",
     Stage.CRASH: "crash a container of {}",
     Stage.DNS: "let DNS fail for {}",
     Scenario.POD: "kill one pod of {}",
@@ -43,7 +45,7 @@ _WEAKNESSES = {
         "Follow one of those calls, and make it take effect exactly once even if a process or a connection dies.",
     ),
     WeaknessKind.NO_RECOVERY: (
-        "No recovery: {service} stays broken after {event}.",
+        "No recovery: {service} stays broken after {dependency} is back.",
         "Find what it keeps from the fault or from before it, and discard that after an error.",
     ),
     WeaknessKind.MISSING_TIMEOUT: (
@@ -59,7 +61,7 @@ _WEAKNESSES = {
         "Let its readiness probe check only its own process.",
     ),
     WeaknessKind.COUPLED_LIVENESS: (
-        "Liveness tied to a dependency: {service} is killed when {dependency} is slow or silent.",
+        "Liveness tied to a dependency: {service} is killed when {dependency} is slow or away.",
         "Let its liveness probe check only its own process, and not wait behind requests.",
     ),
     WeaknessKind.COUPLED_START: (
@@ -67,12 +69,16 @@ _WEAKNESSES = {
         "Look the name up, and connect, on first use instead of at the start.",
     ),
     WeaknessKind.RESTARTS: (
-        "Coupled restart: containers of {service} restart when {dependency} is slow or silent.",
+        "Coupled restart: containers of {service} restart when {dependency} is slow or away.",
         "Retry the call instead of exiting.",
     ),
     WeaknessKind.HIDDEN_DEPENDENCY: (
         "Hidden hard dependency: {service} fails without {dependency}, and no manifest says so.",
         "Give it a fallback, or accept this with the annotation `evenkeel.dev/depends-on: {dependency}=hard`.",
+    ),
+    WeaknessKind.NOT_ISOLATED: (
+        "No isolation: while {service} waits for {dependency}, requests fail that can do without it.",
+        "Find what the waiting calls hold, such as a worker, a lock or a connection, and limit or release it.",
     ),
     WeaknessKind.FAILED_REQUESTS: (
         "Requests fail when {service} is disrupted. The evidence shows no cause.",
@@ -93,7 +99,7 @@ def describe_action(kind: Scenario | Stage, targets: Iterable[str], prefix: str 
 
 def describe_fault(subject: Subject) -> str:
     """Return what is done to test a subject."""
-    if subject.kind in (Stage.SILENT, Stage.SLOW):
+    if subject.kind in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES):
         return describe_action(subject.kind, [f"{subject.service}={subject.dependency}"])
     if subject.scenario is None or subject.scenario.traits.hits_one_workload:
         return describe_action(subject.kind, [subject.dependency or subject.service])
@@ -103,8 +109,9 @@ def describe_fault(subject: Subject) -> str:
 def describe_weakness(weakness: Weakness, prefix: str = "") -> str:
     """Return one sentence that names the weakness. Names are shown without `prefix`."""
     service, dependency = (name.removeprefix(prefix) for name in (weakness.service, weakness.dependency))
-    event = f"{dependency} is back" if dependency else "a crash"
-    return _WEAKNESSES[weakness.kind][0].format(service=service, dependency=dependency or "a dependency", event=event)
+    if weakness.kind is WeaknessKind.NO_RECOVERY and not dependency:
+        return f"No recovery: requests or pods keep failing after {service} is disrupted."
+    return _WEAKNESSES[weakness.kind][0].format(service=service, dependency=dependency or "a dependency")
 
 
 def remedy(weakness: Weakness) -> str:

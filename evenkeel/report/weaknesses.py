@@ -9,16 +9,8 @@ from datetime import timedelta
 from evenkeel.base.result.baseline_line import DEBT_DAYS, baseline_line
 from evenkeel.base.result.matrix import Cell, Row
 from evenkeel.base.result.model import Run, parse_timestamp
-from evenkeel.base.result.plan import ADVICE, PlanResult, Weakness, WeaknessKind
+from evenkeel.base.result.plan import Invariant, PlanResult, Weakness, WeaknessKind
 from evenkeel.report import plan, services, wording
-
-_RANKS = {
-    WeaknessKind.WORK_LOST: -3,
-    WeaknessKind.NO_RECOVERY: -2,
-    WeaknessKind.STATE_LOST: -1,
-    WeaknessKind.LIMIT_EXCEEDED: 1,
-}
-"""Harm that outlasts the fault comes first, and what an audit may have said already comes last."""
 
 UNTESTED_TITLE = "Not tested"
 
@@ -75,17 +67,23 @@ class Weaknesses:
 def of_run(run: Run) -> Weaknesses:
     """Return the weaknesses of a run. Those of one rank keep their order."""
     planned = run.plan or PlanResult()
-    confirmed = sorted(planned.weaknesses, key=lambda found: (not found.is_incurable, _RANKS.get(found.kind, 0)))
-    harmful = {found.key for found in confirmed if found.accepted_by != ADVICE}
+    confirmed = sorted(planned.weaknesses, key=_least_harm)
+    harmful = {found.key for found in confirmed if not found.is_advice}
     return Weaknesses(
         run,
         to_fix=[each for each in confirmed if not each.accepted_by],
-        accepted=[each for each in confirmed if each.accepted_by not in ("", ADVICE)],
+        accepted=[each for each in confirmed if each.is_excused],
         advice=[found for found in confirmed if found.key not in harmful],
         unconfirmed=planned.unconfirmed,
         notes=planned.notes,
         untested=[*planned.gaps, *plan.untested_lines(planned.untested)],
     )
+
+
+def _least_harm(weakness: Weakness) -> tuple[bool, int, bool]:
+    """What an audit may have said already comes last."""
+    rank = [*Invariant, None].index(weakness.invariant)
+    return not weakness.is_incurable, rank, weakness.kind is WeaknessKind.LIMIT_EXCEEDED
 
 
 def headline(run: Run) -> str:

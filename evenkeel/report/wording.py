@@ -24,7 +24,7 @@ from evenkeel.base.result.model import (
     map_strings,
     parse_timestamp,
 )
-from evenkeel.base.result.plan import ADVICE, PlanResult
+from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.result.verdict import VERDICTS
@@ -253,7 +253,7 @@ def _describe_plan(run: Run, plan: PlanResult) -> str:
     """Count the weaknesses and the tests. If none is to be fixed, whatever stands against a pass comes first."""
     done = [each.subject for each in plan.tested if each.verdict is not Verdict.UNKNOWN]
     tests = f"{count(len(done), 'test')} of {count(len({each.service for each in done}), 'service')}"
-    accepted = sum(weakness.accepted_by not in ("", ADVICE) for weakness in plan.weaknesses)
+    accepted = sum(weakness.is_excused for weakness in plan.weaknesses)
     to_fix = sum(not weakness.accepted_by for weakness in plan.weaknesses)
     has_only_tests = not (plan.tested or plan.untested) and (
         run.passed_tests or any(fault.test for fault in run.experiments)

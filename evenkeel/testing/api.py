@@ -26,6 +26,7 @@ from evenkeel.chaos.clients.functions.read_back import ReadBack
 from evenkeel.chaos.clients.functions.schedule import Schedule
 from evenkeel.chaos.clients.traffic import locustfile as locustfiles
 from evenkeel.chaos.context.application import resolve
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
@@ -448,6 +449,20 @@ class Chaos:
         assert traffic is not None
         self._connect_policy()
         return self._client(LocustClient(traffic, locustfiles.default_host(settings)))
+
+    def restarts(self, app: str) -> int:
+        """Return how often the containers of an application's present pods have restarted since those were created.
+
+        Args:
+            app: The application, as [KIND/]NAMESPACE/NAME.
+
+        Raises:
+            ClusterError: There is no such application, or it can't be read.
+        """
+        cluster = self._settings.open_cluster()
+        rest = Rest.for_cluster(cluster)
+        application = resolve(rest, replace(self._settings, app=app).applications[0])
+        return sum(pod.restarts for pod in ExperimentContext(cluster, rest, [application]).app_pods())
 
     def query(self, promql: str) -> list[InstantSample]:
         """Evaluate a PromQL expression now, and return its series, each with `labels` and a `value`.

@@ -325,11 +325,23 @@ class Journey(FunctionClient):
     def lost(self) -> int:
         """The number of accepted calls whose check does not hold. A call that failed or timed out is never lost.
 
-        Checks are retried until none has begun to hold for 30 seconds. It is not measured if no call has returned a
-        check, if one can't reach its server and no other shows a loss, or if a backlog still drains after 2 minutes.
+        Checks are retried until none has begun to hold for 30 seconds. One that has failed must then hold several times
+        in a row, because replicas may differ. It is not measured if no call has returned a check, if one can't reach
+        its server and no other shows a loss, or if a backlog still drains after 2 minutes.
         """
         __tracebackhide__ = True
         return self._figure("lost", self._lost)
+
+    def burst(self) -> None:
+        """Begin 40 further calls in the background, 8 a second and at most 16 at once, as several users would.
+
+        Calls that overlap can exhaust a pool, and are in flight when a process is killed. Their checks count for
+        `lost`, and no other figure includes them. The test fails if the journey is a pytest test.
+        """
+        __tracebackhide__ = True
+        if not self._journey.can_overlap:
+            pytest.fail(f"the calls of {self.name} can't overlap, because it is a test; write it as a function")
+        self._journey.burst()
 
     def _lost(self, span: Span) -> int:
         if span.history.problem:

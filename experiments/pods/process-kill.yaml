@@ -1,8 +1,7 @@
 title: A child process of the application is killed
 description: >-
-  As in an OOM kill, the descendant of a container's main process with the most resident memory gets SIGKILL. The
-  main process must replace it, or exit so that the kubelet restarts the container. The other pods must keep
-  serving.
+  As in an OOM kill, the childless descendant of a container's main process with the most resident memory gets
+  SIGKILL. Its parent must replace it, or exit so that the container restarts. The other pods must keep serving.
 tags: [F-55]
 controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
   - name: evenkeel

@@ -11,11 +11,11 @@ import pytest
 from evenkeel.lab.lab import Lab
 from tests.lab import incidents, team
 from tests.lab.incidents import CAUSES, IN_BOTH_VARIANTS
-from tests.lab.incidents.proving import failed_tests, prove
+from tests.lab.incidents.proving import ON_PODS, failed_tests, prove
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="incidents")]
 
-NEEDS_SHELL = "dependency-block|dependency-delay|pod-cut-off|container-kill|dns-failure"
+NEEDS_SHELL = "dependency-|pod-cut-off|container-kill|process-kill|dns-failure"
 GROUPS = {  # two cores carry about five cases
     "calls": (
         "liveness-checks-shared-cache",
@@ -30,10 +30,11 @@ GROUPS = {  # two cores carry about five cases
         "boot-migration-locks-table",
         "failed-lookup-cached",
         "signing-keys-not-refetched",
+        "slow-store-drains-db-pool",
         "socket-left-after-kill",
     ),
 }
-SCENARIOS = {"calls": "dependency,pod,rollout", "clients": "dependency,pod,rollout", "state": "rollout,crash,dns"}
+SCENARIOS = {"calls": "dependency,pod,rollout", "clients": "dependency,pod,rollout", "state": ON_PODS}
 
 
 def failed_with_least_rights(lab: Lab, directory: Path, tests: Collection[Path], disruptor: list[str]) -> set[str]:

@@ -17,14 +17,16 @@ ADVICE = "advice"
 
 
 class Stage(StrEnum):
-    """A fault that has no column in the failure matrix. All but the last two happen to a dependency of the service."""
+    """A fault that has no column in the failure matrix. All but the last three happen to a service's dependency."""
 
     SILENT = "silent"  # its packets are dropped, and then its connections are reset
     SLOW = "slow"
     GONE = "gone"  # a pod disappears without closing its connections, and its replacement has another address
     AWAY_AT_START = "away-at-start"  # its Service has no endpoint while a pod of the caller starts
     RESTARTED = "restarted"  # in the place of `gone` for a prerequisite on kind: its container restarts in its pod
+    LOST_RESPONSES = "lost-responses"  # it does the work, but the connection dies silently before its response
     CRASH = "crash"  # a container of the service is killed without warning, and restarts in its pod
+    PROCESS = "process"  # a child process in a container is killed, as by the OOM killer
     DNS = "dns"  # the pods of the service get no response to their lookups
 
 
@@ -81,8 +83,18 @@ class Untested(Struct, frozen=True):
     reason: str
 
 
+class Invariant(StrEnum):
+    """What must hold for every request and journey in every fault. The order is that of the harm if it does not."""
+
+    INTEGRITY = "integrity"  # what was accepted is still right
+    RECOVERY = "recovery"  # everything works again without help
+    BOUNDED_WAITING = "bounded-waiting"  # calls end soon after the fault does
+    ISOLATION = "isolation"  # only what needs the fault's target is harmed
+    AVAILABILITY = "availability"  # outages stay within their limit
+
+
 class WeaknessKind(StrEnum):
-    """A defect that only a running application shows. The last two name a symptom, and the others its cause."""
+    """The name of a violation or of advice: its cause if the evidence shows one, and otherwise its symptom."""
 
     READY_TOO_EARLY = "ready-too-early"
     CUT_AT_SHUTDOWN = "cut-at-shutdown"
@@ -96,6 +108,7 @@ class WeaknessKind(StrEnum):
     COUPLED_START = "coupled-start"
     RESTARTS = "restarts"
     HIDDEN_DEPENDENCY = "hidden-dependency"
+    NOT_ISOLATED = "not-isolated"
     FAILED_REQUESTS = "failed-requests"
     LIMIT_EXCEEDED = "limit-exceeded"
 
@@ -121,6 +134,17 @@ class Weakness(Struct, frozen=True, omit_defaults=True):
     timeline: Annotated[list[str], Meta(description="what the pods and the calls did in one of its faults")] = []
     output: Annotated[list[str], Meta(description="the Events and log lines that were new then, redacted")] = []
     is_incurable: Annotated[bool, Meta(description="no restart cured it, so its fault was not repeated")] = False
+    invariant: Annotated[Invariant | None, Meta(description="the one that it violates; null: a design choice")] = None
+
+    @property
+    def is_advice(self) -> bool:
+        """Whether it fails no run because it is only a design choice."""
+        return self.accepted_by == ADVICE
+
+    @property
+    def is_excused(self) -> bool:
+        """Whether a waiver or the baseline accepts it."""
+        return bool(self.accepted_by) and not self.is_advice
 
     def outage_s(self, scenario: str) -> float:
         """Return the length of its outage in a scenario: 0 without one, and infinite if that did not end by itself."""

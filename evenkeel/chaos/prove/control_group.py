@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from evenkeel.base.result.plan import Weakness, WeaknessKind
+from evenkeel.base.result.plan import Invariant, Weakness, WeaknessKind
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.starvation import MAX_CPU_WAIT
 from evenkeel.chaos.clients.prober.sample import Outcome
-from evenkeel.chaos.prove import causes
 from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.scene import summary
 from evenkeel.chaos.prove.trial import Requests, Sighting, Trial, outcome
 
 MAX_GAP_S = 1.0  # in which a prober sent nothing
@@ -57,7 +57,10 @@ def _has_slowed_down(trial: Trial, requests: Requests) -> bool:
 
 
 def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
-    """Yield a hidden dependency for each service that failed with the fault, although it is not known to need it."""
+    """Yield a hidden dependency for each service that failed with the fault, although it is not known to need it.
+
+    It is only advice if the service has recovered.
+    """
     fault = trial.fault
     failed = {
         each.service: each
@@ -67,14 +70,18 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
     for service, requests in failed.items():
         if not (application.needs(service, with_soft=True) - {service}).isdisjoint(failed):
             continue
-        evidence = causes.summary(requests, trial.failures(requests), trial.calls(requests))
+        evidence = summary(trial, requests)
+        invariant = Invariant.ISOLATION if requests.is_failing else None
         for target in fault.targets:
             [origin] = [target] if target in application.prerequisites else application.origins(fault, target)
             workload = application.services[service].row.workloads[0]
             yield Sighting(
-                weakness=Weakness(WeaknessKind.HIDDEN_DEPENDENCY, service, origin, evidence, workload),
+                weakness=Weakness(
+                    WeaknessKind.HIDDEN_DEPENDENCY, service, origin, evidence, workload, invariant=invariant
+                ),
                 subject=fault.subject_for(target, origin),
                 requests=requests,
+                is_advice=invariant is None,
                 is_faint=True,
                 rivals=application.suspects(fault, "") - {target},
             )
@@ -82,8 +89,13 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
 
 def is_incurable(trial: Trial, application: Application, sighting: Sighting) -> bool:
     """Return whether no repair has helped, while the control group has worked throughout. Nothing can repeat that."""
-    broken = sighting.requests.service if sighting.requests else sighting.weakness.service
-    if not sighting.lasts or broken not in trial.incurable or broken in trial.unsteady:
+    requests = sighting.requests
+    broken = (requests.service or requests.name) if requests else sighting.weakness.service
+    if (
+        not (sighting.lasts or sighting.weakness.invariant is Invariant.INTEGRITY)
+        or broken not in trial.incurable
+        or broken in trial.unsteady
+    ):
         return False
     group = members(trial, application)
     return bool(group) and not any(map(trial.failures, group))

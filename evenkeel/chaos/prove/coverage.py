@@ -8,15 +8,17 @@ from math import inf
 from urllib.parse import urlsplit
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
+from evenkeel.base.result.plan import Invariant, Omission, Stage, Subject, Untested
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.prove import causes, control_group, durations
+from evenkeel.chaos.prove import control_group, durations, needs
 from evenkeel.chaos.prove.experiments import possible_aliases
 from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.scenarios import PROCEDURES
+from evenkeel.chaos.prove.scene import Scene, journeys_through, own_clients
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.chaos.result import FAIL, PASS, Result
 
@@ -34,6 +36,7 @@ class Caveat(Enum):
     OTHER_PORTS = auto()
     PROBE_NOT_AWAITED = auto()
     NO_CRASH = auto()
+    NO_OVERLAP = auto()
     SHARED_PORT = auto()
     RELAY_INTERRUPTED = auto()
 
@@ -69,9 +72,9 @@ def omission(
     ]
     reasons += _ended_by_rollback(trial) if trial.fault.hits_nodes else ()
     reasons += _relay_gaps(trial, relevant, application.limit_s(subject.service, subject.kind))
-    reasons += [
-        f"the work of {name} can't be judged: {each.problem}" for name, each in trial.work.items() if each.problem
-    ]
+    unrelated = {requests.name for requests in trial.requests} - {requests.name for requests in relevant}
+    work = {name: settlement for name, settlement in trial.work.items() if name not in unrelated}
+    reasons += [f"the work of {name} can't be judged: {each.problem}" for name, each in work.items() if each.problem]
     reasons += [
         f"{each.name} still failed at the end, and no service did"
         for each in relevant
@@ -79,10 +82,14 @@ def omission(
     ]
     reasons += [
         f"{name} lost accepted work, and this fault can't show where"
-        for name, each in trial.work.items()
-        if each.lost and (trial.fault.hits_nodes or subject.stage in (Stage.AWAY_AT_START, Stage.RESTARTED))
+        for name, each in work.items()
+        if each.lost and Invariant.INTEGRITY not in trial.fault.procedure.invariants
     ]
-    reasons += [f"the work of {name} was done only after a restart of {cure}" for name, cure in trial.resumed.items()]
+    reasons += [
+        f"the work of {name} was done only after a restart of {cure}"
+        for name, cure in trial.resumed.items()
+        if name not in unrelated
+    ]
     is_probed = application.services[subject.service].app.service and not application.is_unmeasured(subject.service)
     reasons += filter(None, doubts if subject.stage or is_probed else ())
     if reasons:
@@ -94,7 +101,7 @@ def omission(
 
 def _stops_pods(subject: Subject) -> bool:
     """Even a health check notices these faults."""
-    return subject.scenario is not None or subject.stage is Stage.CRASH
+    return subject.scenario is not None or (PROCEDURES[subject.kind].restarts_container and not subject.dependency)
 
 
 def _ended_by_rollback(trial: Trial) -> list[str]:
@@ -133,9 +140,9 @@ def _worst_case_s(trial: Trial, requests: Requests) -> float:
 
 def was_masked(application: Application, trial: Trial, subject: Subject) -> bool:
     """Return whether only other targets of the fault have broken a journey, which then showed nothing of this one."""
-    if len(trial.fault.targets) == 1 or not trial.resumed:
-        return False
-    return application.affected(trial.fault, trial.fault.target_of(subject)).isdisjoint(trial.resumed.values())
+    target = trial.fault.target_of(subject)
+    cures = {trial.resumed.get(client.name, "") for client in own_clients(application, trial, target)} - {""}
+    return len(trial.fault.targets) > 1 and bool(cures) and cures.isdisjoint(application.affected(trial.fault, target))
 
 
 def may_have_been_idle(application: Application, trial: Trial, subject: Subject) -> bool:
@@ -147,7 +154,7 @@ def may_have_been_idle(application: Application, trial: Trial, subject: Subject)
 
 def caveats(application: Application, trial: Trial, subject: Subject) -> Iterator[Caveat]:
     """Yield the limits of a tested subject's result, which the summary points out."""
-    if subject.stage is Stage.SLOW and causes.needing(trial, subject.service):
+    if subject.stage is Stage.SLOW and needs.needing(Scene.of_call(trial, application, subject)):
         yield Caveat.FAILED_WHILE_SLOW
     service = application.services[subject.service]
     probed = {each.target.service for each in trial.requests if each.target is not None}
@@ -159,8 +166,11 @@ def caveats(application: Application, trial: Trial, subject: Subject) -> Iterato
         yield Caveat.PROBE_NOT_AWAITED
     if subject.dependency and len(possible_aliases(application, subject)) > 1:
         yield Caveat.SHARED_PORT
-    if subject.scenario is Scenario.POD and not application.is_whole:
+    if subject.scenario is Scenario.POD:
         yield Caveat.NO_CRASH
+    journeys = journeys_through(application, trial, subject.service)
+    if trial.fault.procedure.has_burst and any(journey.name not in trial.bursts for journey in journeys):
+        yield Caveat.NO_OVERLAP
     if any(map(trial.unmeasured, trial.requests)):
         yield Caveat.RELAY_INTERRUPTED
 
@@ -173,4 +183,4 @@ def _stayed_reachable(application: Application, trial: Trial, subject: Subject) 
 
 def _reaching(application: Application, trial: Trial, subject: Subject) -> list[Requests]:
     callers = application.callers_of(subject.service)
-    return [each for each in trial.requests if each.is_users or each.service in callers]
+    return [*trial.of(callers), *own_clients(application, trial, trial.fault.target_of(subject))]

@@ -6,6 +6,7 @@ Connections exist only while there is traffic, so the caller sends requests mean
 from __future__ import annotations
 
 from collections.abc import Collection
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
@@ -13,8 +14,10 @@ from evenkeel.base.profile import Profile
 from evenkeel.base.result.plan import Omission, Subject, Untested
 from evenkeel.base.wording import one_line
 from evenkeel.chaos.context import monitoring
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.faults.pods import process_kill
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.guard import GuardError
@@ -61,6 +64,20 @@ def observe_cluster(settings: Settings, *namespaces: str) -> Observations:
     connect = partial(monitoring.prometheus_for, settings, profile, cluster)
     observations = observe_dependencies(settings.read_snapshot(), connect, samples, *namespaces)
     return replace(observations, gaps=[*gaps, *observations.gaps])
+
+
+def single_process_services(settings: Settings, application: Application) -> set[str]:
+    """Return the services whose container runs only one process, as far as a shell on the nodes shows that."""
+    cluster = settings.open_cluster()
+    found: set[str] = set()
+    if _why_no_shell(settings, settings.load_profile(), cluster):
+        return found
+    context = ExperimentContext(cluster, Rest.for_cluster(cluster), [])
+    for name, service in application.services.items():
+        with suppress(ClusterError, Unsupported):  # its fault will say what is wrong
+            if not service.unsupported_reason and not process_kill.has_child_process(context.about(service.app)):
+                found.add(name)
+    return found
 
 
 def unknown_calls(application: Application, observations: Observations, declared: Collection[str]) -> list[Untested]:

@@ -10,6 +10,7 @@ from math import inf
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.prove.model import Application, Kind, PlannedFault, Service
+from evenkeel.chaos.prove.scenarios import PROCEDURES, Step
 from evenkeel.chaos.prove.trial import STEADY_S
 from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S
 
@@ -32,11 +33,13 @@ MAX_NODE_OBSERVATION_S = 460.0  # as in the faults that cut the power of a worke
 MAX_CONTROL_PLANE_OBSERVATION_S = 90.0
 MIN_HOLD_S = 14.0  # the first requests of a silence have all the time that a probe pod waits
 MAX_HOLD_S = 100.0
+REFUSAL_S = 3.5  # after a silence, and after a further second in which the requests that had queued can end
 PROBE_MARGIN_S = 3.0
 ONSET_FACTOR = 1.5
 MIN_START_TIMEOUT_S = 15.0
 DNS_CACHE_S = 31.0  # kubeadm lets CoreDNS cache a name for 30 s
 PROPAGATION_S = 2.0  # for a change of the endpoints to reach the proxies
+_STEPS_S = {Step.INJECT: 2.0, Step.DOUBLE_REQUESTS: 3.0, Step.REFUSE: REFUSAL_S, Step.AWAIT_RESPONSES: 2 * STEADY_S}
 _UNITS_S = {"h": 3600, "m": 60, "s": 1}
 
 
@@ -55,10 +58,10 @@ def with_duration(application: Application, fault: PlannedFault, slowdown: float
 def hold_s(caller: Service, kind: Kind) -> float:
     """Return for how long a call is slow or silent: until each probe of the caller can have failed.
 
-    A probe that needs more than `MAX_HOLD_S` for that is not waited for. DNS fails until caches have expired.
+    A probe that needs more than `MAX_HOLD_S` for that is not waited for.
     """
-    if kind is Stage.DNS:
-        return DNS_CACHE_S + PROBE_MARGIN_S
+    if fixed_s := PROCEDURES[kind].hold_s:
+        return fixed_s
     holds_s = (probe_s + PROBE_MARGIN_S for probe_s in caller.probes_s)
     return max([MIN_HOLD_S, *(each for each in holds_s if each <= MAX_HOLD_S)])
 
@@ -88,7 +91,7 @@ def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
     """Return the services that are known not to recover from the fault."""
     if fault.kind in (Stage.SILENT, Stage.RESTARTED):
         return {subject.service for subject in fault.subjects if application.call(subject).breaks_caller}
-    if fault.kind in (Stage.SLOW, Stage.AWAY_AT_START, Stage.DNS):
+    if fault.kind in (Stage.SLOW, Stage.LOST_RESPONSES, Stage.AWAY_AT_START, Stage.DNS, Stage.PROCESS):
         return set()
     hit = {name for target in fault.targets for name in application.origins(fault, target)}
     return {call.caller for call in application.calls if call.breaks_caller and call.dependency in hit}
@@ -112,7 +115,8 @@ def _outages_s(application: Application, fault: PlannedFault) -> list[float | No
 def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> tuple[float, float]:
     callers = [application.services[subject.service] for subject in fault.subjects]
     if fault.procedure.is_held:
-        return max(hold_s(caller, fault.kind) for caller in callers), 2.0
+        steps = fault.procedure.steps
+        return max(hold_s(caller, fault.kind) for caller in callers), sum(_STEPS_S.get(step, 0) for step in steps)
     if fault.kind is Stage.AWAY_AT_START:
         patches_s = withdrawal_s(application, application.called_services(fault)) + 2.0 * len(fault.targets)
         return max(_away_s(application, subject) for subject in fault.subjects), patches_s
@@ -122,7 +126,7 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
     outage_s = max((seconds for seconds in outages_s if seconds is not None), default=0.0)
     hit = [application.services[name] for target in fault.targets for name in application.origins(fault, target)]
     start_s = max((service.start_s for service in hit), default=0.0)
-    if fault.kind in (Scenario.POD, Stage.CRASH):
+    if fault.kind in (Scenario.POD, Stage.CRASH, Stage.PROCESS):
         return max(outage_s, start_s), 0.0
     if fault.kind is Stage.GONE:
         return max(MIN_OBSERVATION_S, start_s), 2.0 * len(fault.targets)

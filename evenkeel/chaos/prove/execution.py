@@ -1,14 +1,15 @@
-"""Runs one planned fault: its baseline, its blocks, and a watch for late damage."""
+"""Runs one planned fault: its baseline, the steps of its scenario, and a watch for late damage."""
 
 from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack, suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from math import inf
+from typing import assert_never
 
 from msgspec import structs
 
@@ -18,6 +19,7 @@ from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import ongoing_outages, starvation
+from evenkeel.chaos.clients.functions.burst import Burst
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S
 from evenkeel.chaos.clients.traffic import outages
@@ -30,14 +32,15 @@ from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.network import dns_failure, edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.prove import causes, control_group, durations, experiments, services
-from evenkeel.chaos.prove.durations import LONG_BASELINE_S, RESPOND_WITHIN_S, WATCH_S
+from evenkeel.chaos.prove import control_group, durations, experiments, services
+from evenkeel.chaos.prove.durations import LONG_BASELINE_S, REFUSAL_S, RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.eviction_wait import EvictionWait
 from evenkeel.chaos.prove.evidence import OutputReader
 from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.fault_history import has_lasting_damage
 from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
 from evenkeel.chaos.prove.repair import Repairer
+from evenkeel.chaos.prove.scenarios import PAUSE_S, Step
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import STEADY_S, Trial
 from evenkeel.chaos.result import checked
@@ -81,6 +84,25 @@ class _FurtherProbes(Probes):
 
 
 @dataclass
+class _Performance:
+    """A scenario while its steps are taken. Times are on the monotonic clock."""
+
+    application: Application
+    fault: PlannedFault
+    blocks: Sequence[Block]  # the outermost first
+    stack: ExitStack = field(default_factory=ExitStack)
+    bursts: dict[str, Burst] = field(default_factory=dict)  # by journey
+    unused: list[str] = field(default_factory=list)  # the targets whose calls were never made
+    in_place: float = inf
+    held: float = inf
+
+    @property
+    def block(self) -> Block:
+        """The innermost block."""
+        return self.blocks[-1]
+
+
+@dataclass
 class Executor:
     """Runs faults under `traffic`. Errors of a fault are in the histories of its blocks."""
 
@@ -110,13 +132,15 @@ class Executor:
             if fault.scenario is None:
                 stack.enter_context(traffic.with_locust())
             steady = self._baseline(application, long=long_baseline)
+            self._require_journeys(application, fault, steady)
             if application.clients and not experiments.needs_own_probes(fault, settings):
                 self._require_clients(application, application.clients, fault, steady)
             application = replace(application, failing=frozenset(self.repairer.broken))
             kills = self._liveness_kills(application)
             if self.output:
                 self.output.note_baseline(application)
-            blocks, unused = self._inject(application, fault, settings, remaining_s)
+            performed = self._perform(application, fault, settings, remaining_s)
+            blocks = list(performed.blocks)
             if self.repairer.was_interrupted():
                 return blocks, None
             if any(map(_has_ended_early, blocks)):
@@ -129,25 +153,24 @@ class Executor:
             trial = Trial(
                 fault=fault,
                 injected=times.injected,
-                in_place=times.injection_finished,
+                in_place=performed.in_place,
+                held=performed.held,
                 lifted=min(block.run.times.rollback_started for block in blocks),
                 healthy=healthy,
                 ended=time.monotonic(),
                 requests=[each for each in requests if each.name in steady],
-                unsteady={each.service for each in requests if each.name not in steady},
+                unsteady={each.service for each in requests if each.name not in steady and not each.entries},
                 pods=traffic.pods(),
                 noise=traffic.noise,
                 failing=traffic.failing() - self.repairer.broken,
                 liveness_kills=self._liveness_kills(application) - kills,
-                unused=unused,
+                unused=performed.unused,
+                bursts=sorted(performed.bursts),
                 cpu_wait=starvation.cpu_wait_since(blocks[0].history.cluster.cpu_usage, times.injected),
             )
         blocks[0].verify_recovery(max_wait_s=0 if has_lasting_damage(application, trial) else metrics.MAX_SCRAPE_WAIT_S)
         output = self.output.read(application, trial) if self.output else {}
-        if (repaired := self.repair(application, trial)) is None:
-            return blocks, None
-        suspects = {sighting.weakness.service for sighting in causes.diagnose(repaired, application)}
-        return blocks, replace(repaired, output={name: output[name] for name in suspects & output.keys()})
+        return blocks, self.repair(application, replace(trial, output=output))
 
     def repair(self, application: Application, trial: Trial) -> Trial | None:
         """Learn the noise from a trial, and repair its damage. Return it with what has helped, unless interrupted."""
@@ -162,6 +185,16 @@ class Executor:
                 if not each.is_failing and len(trial.failures(each)) < control_group.MIN_BYSTANDER_FAILURES:
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
         return self.repairer.after(application, trial, is_overloaded=bool(overload))
+
+    def _require_journeys(self, application: Application, fault: PlannedFault, steady: set[str]) -> None:
+        """A service is not disrupted without the journeys that are known to need it."""
+        broken = (
+            requests for requests in self.traffic.requests() if requests.name not in steady - self.repairer.stalled
+        )
+        unmeasured = application.connected_to({entry for journey in broken for entry in journey.entries})
+        if any(subject.service in unmeasured for subject in fault.subjects):
+            subjects = (*fault.subjects, *application.subjects())
+            raise UnmeasuredError([subject for subject in subjects if subject.service in unmeasured])
 
     def _require_clients(
         self, application: Application, clients: Clients, fault: PlannedFault, steady: set[str]
@@ -194,47 +227,98 @@ class Executor:
         traffic.forget_work(self.repairer.undisturbed_since)
         return names
 
-    def _inject(
+    def _perform(
         self, application: Application, fault: PlannedFault, settings: Settings, remaining_s: float
-    ) -> tuple[list[Block], list[str]]:
-        """Return the closed blocks, and the targets whose calls were never made."""
+    ) -> _Performance:
+        """Take the steps of the fault's scenario, and roll it back."""
         outermost, *inner = experiments.prepare(application, fault, settings, remaining_s)
         readings = ClusterProbes if fault.hits_nodes else _Readings
         blocks = [self._block(outermost, _FurtherProbes if experiments.needs_own_probes(fault, settings) else readings)]
         blocks += [self._block(prepared, BlockClients, is_inner=True) for prepared in inner]
-        unused: list[str] = []
-        skip_wait = self._eviction_wait(blocks[0]).poll if application.may_evict_early(fault) else None
-        with ExitStack() as stack:
-            if fault.kind is Stage.SLOW:
-                stack.enter_context(self.traffic.doubled([subject.service for subject in fault.subjects]))
-            for block in blocks:
-                stack.enter_context(block.opened())
-                block.prepare()
-                if fault.kind is Stage.AWAY_AT_START and block is blocks[-1]:
-                    self._wait_until_unreachable(block, application, application.called_services(fault))
-                block.start()
+        performance = _Performance(application, fault, blocks)
+        with performance.stack:
+            for step in fault.procedure.steps:
+                self._take(step, performance)
+            performance.held = time.monotonic()
             if fault.procedure.is_held:
-                _hold(block, block.run.times.injection_finished + fault.recovery_s)
-                unused = _unused(block, fault, self.traffic.pods())
-            else:
-                block.wait_for_recovery(skip_wait)
-                if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or block.clients.has_limits):
-                    block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
-                if fault.kind is Stage.RESTARTED and not block.run.recovered:
-                    block.run.problems.append(NOT_BACK)
-                    block.run.cut_short = True  # its callers are not to blame
-                if fault.kind in (Scenario.ROLLOUT, Scenario.DRAIN):
-                    self.pause_before_rollback(block, application, fault)
-        return blocks, unused
+                performance.unused = _unused(performance.block, fault, self.traffic.pods())
+        return performance
+
+    def _take(self, step: Step, performance: _Performance) -> None:
+        application, fault, block = performance.application, performance.fault, performance.block
+        match step:
+            case Step.DOUBLE_REQUESTS:
+                performance.stack.enter_context(self.traffic.doubled([subject.service for subject in fault.subjects]))
+            case Step.INJECT:
+                self._inject(performance, lambda: None)
+            case Step.INJECT_IN_BURST:
+                self._inject(performance, partial(self._burst, performance))
+            case Step.INJECT_WITHOUT_DEPENDENCY:
+                called = application.called_services(fault)
+                self._inject(performance, partial(self._wait_until_unreachable, block, application, called))
+            case Step.BURST:
+                self._burst(performance)
+            case Step.PAUSE:
+                _hold(block, time.monotonic() + PAUSE_S)
+            case Step.HOLD:
+                _hold(block, performance.in_place + fault.recovery_s)
+            case Step.REFUSE:
+                block.run_to_end()
+                _hold(block, time.monotonic() + REFUSAL_S)
+            case Step.AWAIT_RECOVERY:
+                self._await_recovery(performance)
+            case Step.AWAIT_RESPONSES:
+                self._await_responses(performance)
+            case Step.AWAIT_QUIET:
+                self.pause_before_rollback(block, application, fault)
+            case _:
+                assert_never(step)
+
+    def _inject(self, performance: _Performance, before_last: Callable[[], None]) -> None:
+        for block in performance.blocks:
+            performance.stack.enter_context(block.opened())
+            block.prepare()
+            if block is performance.block:
+                before_last()
+            block.start()
+        performance.in_place = performance.blocks[0].run.times.injection_finished
+
+    def _burst(self, performance: _Performance) -> None:
+        application = performance.application
+        affected = application.affected(performance.fault)
+        performance.bursts = self.traffic.start_bursts(lambda entries: application.may_need(entries, affected))
+        for burst in performance.bursts.values():
+            performance.stack.callback(burst.stop)
+
+    def _await_recovery(self, performance: _Performance) -> None:
+        fault, block = performance.fault, performance.block
+        block.wait_for_recovery(
+            self._eviction_wait(block).poll if performance.application.may_evict_early(fault) else None
+        )
+        if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or block.clients.has_limits):
+            block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
+        if fault.kind is Stage.RESTARTED and not block.run.recovered:
+            block.run.problems.append(NOT_BACK)
+            block.run.cut_short = True  # its callers are not to blame
+
+    def _await_responses(self, performance: _Performance) -> None:
+        since = time.monotonic()
+        awaited = self._expected_to_recover(performance.application, performance.fault)
+        for _ in attempts(RESPOND_WITHIN_S + PAUSE_POLL_S, PAUSE_POLL_S):
+            performance.block.run.monitor.check()
+            if self.traffic.is_steady(awaited, since=since):
+                return
 
     def _eviction_wait(self, block: Block) -> EvictionWait:
-        """Call it before the injection: the clients that are steady then must become so again."""
+        """The clients that were steady at the injection must become so again."""
+        injected = block.run.times.injected
+        before = {requests.name for requests in self.traffic.requests() if requests.until(injected).is_steady}
 
-        def steady_clients() -> set[str]:
-            return {requests.name for requests in self.traffic.requests() if requests.is_steady}
+        def is_steady() -> bool:
+            steady = {requests.name for requests in self.traffic.requests() if requests.is_steady}
+            return block.clients.status.have_recovered() and before <= steady
 
-        before = steady_clients()
-        return EvictionWait(block.run, lambda: block.clients.status.have_recovered() and before <= steady_clients())
+        return EvictionWait(block.run, is_steady)
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:
         """Wait until no proxy or resolver can lead a starting pod to these Services."""
@@ -286,6 +370,7 @@ class Executor:
         time.sleep(max(0.0, healthy + watch_s - time.monotonic()))
         awaited = self._expected_to_recover(application, fault)
         self.traffic.wait_until_steady(awaited, healthy + RESPOND_WITHIN_S - time.monotonic(), since=healthy)
+        self.traffic.wait_until_certain(awaited, RESPOND_WITHIN_S)
         started = (pod.services for pod in self.traffic.pods() if max([pod.created, *pod.restarts]) >= injected)
         if starting := awaited & self.traffic.failing() & set[str]().union(*started):
             start_s = max(WARM_UP_S, *(durations.start_timeout_s(application.services[name]) for name in starting))

@@ -14,7 +14,6 @@ from evenkeel.base.profile import Profile, on_kind
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.model import RECOVERY_CHECK
-from evenkeel.base.result.plan import Stage
 from evenkeel.chaos.checks.history import History, SavedCalls
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.outage_limit import with_new_limits
@@ -99,10 +98,10 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
             shown = [target for target in shown if target.kind == TRAFFIC_KIND]
         conclusion = judge(outermost, self._with_time_to_start(policy), shown)
         only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
-        if self.fault.kind is Stage.CRASH:
+        if self.fault.procedure.restarts_container and not self.fault.procedure.is_about_callers:
             only_shown.add(RESTART_OBJECTIVE)  # earlier faults may have raised the kubelet's back-off
         calls = [self.application.call(subject) for subject in self.fault.subjects if subject.dependency]
-        if self.fault.kind is Stage.DNS or not all(call.soft for call in calls):
+        if self.fault.procedure.takes_away or not all(call.soft for call in calls):
             only_shown.add(objectives.CHECK_NAME)  # no service can meet them without a dependency that it needs
         checks = tuple(
             _without_limit(check) if check.name in only_shown else check for check in conclusion.record.checks

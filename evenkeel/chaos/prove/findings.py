@@ -14,6 +14,7 @@ from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row
 from evenkeel.base.result.measurement import TRAFFIC_KIND, at_least_as_measured, measured_cell, worst_measurement
 from evenkeel.base.result.plan import (
     ADVICE,
+    Invariant,
     Omission,
     PlanResult,
     Stage,
@@ -26,13 +27,27 @@ from evenkeel.base.result.plan import (
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence
 from evenkeel.base.result.verdict import merge
+from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.record import SetAside
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.checks.verdict import excused
-from evenkeel.chaos.prove import causes, comparison, control_group, coverage, evidence, limits, services, strengths
+from evenkeel.chaos.prove import (
+    advice,
+    comparison,
+    control_group,
+    coverage,
+    evidence,
+    limits,
+    needs,
+    services,
+    strengths,
+)
 from evenkeel.chaos.prove.comparison import CellOutcome
+from evenkeel.chaos.prove.diagnosis import diagnose
 from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
 from evenkeel.chaos.prove.repetition import is_repeated_by_rollback
+from evenkeel.chaos.prove.scenarios import DNS, JUDGED_BY_SILENCE
+from evenkeel.chaos.prove.scene import Scene
 from evenkeel.chaos.prove.trial import Sighting, Trial
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict
 from evenkeel.report.plan import describe_weakness
@@ -42,7 +57,15 @@ NOT_REPEATED = "it did not repeat"
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
 UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
 _UNHEALTHY = {WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS}  # their back-off outlasts the fault
-_SAME_SYMPTOM = {WeaknessKind.READY_TOO_EARLY, WeaknessKind.CUT_AT_SHUTDOWN}
+_CAUSES_WITH_SYMPTOMS = {
+    (WeaknessKind.READY_TOO_EARLY, WeaknessKind.FAILED_REQUESTS),
+    (WeaknessKind.CUT_AT_SHUTDOWN, WeaknessKind.FAILED_REQUESTS),
+    (WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS),
+    (WeaknessKind.COUPLED_READINESS, WeaknessKind.NOT_ISOLATED),
+    (WeaknessKind.SLOW_FALLBACK, WeaknessKind.NOT_ISOLATED),
+    (WeaknessKind.MISSING_TIMEOUT, WeaknessKind.NOT_ISOLATED),
+    (WeaknessKind.MISSING_TIMEOUT, WeaknessKind.NO_RECOVERY),
+}
 
 
 @dataclass
@@ -65,6 +88,7 @@ class Findings:
     _conclusions: list[Conclusion] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)  # of those, without their weaknesses
     _served: dict[tuple[str, str], str] = field(default_factory=dict)
+    _not_needed_by: dict[tuple[str, str], frozenset[str]] = field(default_factory=dict)
     _steady: set[str] = field(default_factory=set)  # services that have responded
     _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
     _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))  # targets, by their shared fault
@@ -118,10 +142,17 @@ class Findings:
     def with_lessons(self, application: Application) -> Application:
         """Return the application with what is known of its calls. Each overload halves what may start at once."""
         breaking = {
-            (each.service, each.dependency) for each in self.weaknesses if each.kind is WeaknessKind.NO_RECOVERY
+            (weakness.service, weakness.dependency)
+            for weakness in self.weaknesses
+            if (weakness.invariant, weakness.kind) == (Invariant.RECOVERY, WeaknessKind.NO_RECOVERY)
         }
         calls = [
-            dataclasses.replace(call, serves=self._served.get(call.ends, ""), breaks_caller=call.ends in breaking)
+            dataclasses.replace(
+                call,
+                serves=self._served.get(call.ends, ""),
+                not_needed_by=self._not_needed_by.get(call.ends, frozenset()),
+                breaks_caller=call.ends in breaking,
+            )
             for call in application.calls
         ]
         return dataclasses.replace(
@@ -159,10 +190,10 @@ class Findings:
         self._steady.update(each.service for each in trial.requests)
         rows = [service.row for service in application.services.values()]
         outcomes = comparison.compare(rows, fault.subjects, result) if fault.scenario else []
-        sightings = [*causes.diagnose(trial, application), *control_group.bystanders(trial, application)]
+        sightings = diagnose(trial, application)
         sightings += limits.exceeded(application, trial, outcomes, sightings)
         sightings = [self._with_acceptance(application, each) for each in sightings]
-        sightings = [_with_support(application, trial, seen) for seen in sightings]
+        sightings = _with_one_culprit([_with_support(application, trial, seen) for seen in sightings])
         if result.interference and sightings:
             self._repeat_undisturbed(fault, shown, excused(result.interference).reason)
             return
@@ -199,13 +230,15 @@ class Findings:
             sighting = _with_experiments(sighting, sighting.weakness.experiments or [len(self._results) - 1])
             sighting, subject = self._with_acceptance(application, sighting), sighting.subject
             if known := self._known(sighting.weakness):
-                known.experiments.extend(sighting.weakness.experiments)
+                known.experiments[:] = sorted({*known.experiments, *sighting.weakness.experiments})
                 for scenario, seconds in sighting.weakness.outages.items():
                     if sighting.weakness.outage_s(scenario) >= known.outage_s(scenario):
                         known.outages[scenario] = seconds
+            elif sighting.weakness.is_incurable:
+                self._confirm_incurable(application, sighting)
             elif _needs_no_repetition(sighting) and not sighting.rivals:
                 self._confirm(application, sighting)
-            elif sighting.weakness.accepted_by not in ("", ADVICE):
+            elif sighting.weakness.is_excused:
                 self._confirm(application, sighting)  # if it did not repeat, a known weakness would end in a doubt
             elif self._attempts[subject] < MAX_ATTEMPTS:
                 self.suspected.setdefault(subject, []).append(sighting)
@@ -222,10 +255,18 @@ class Findings:
 
     def _confirm(self, application: Application, sighting: Sighting) -> None:
         self.weaknesses.append(self.complete(application, sighting))
-        if sighting.requests is not None and sighting.requests.is_users:
-            # It would disturb the user's client again, and so put the other targets of a shared fault under suspicion.
+        if sighting.requests is not None and sighting.requests.is_users and not sighting.requests.entries:
+            # It would disturb a client that may need any service, and so put all targets of a fault under suspicion.
             hit = sighting.weakness.service, own_target(sighting.subject)
             self.alone |= {each for each in application.subjects() if own_target(each).partition("=")[0] in hit}
+
+    def _confirm_incurable(self, application: Application, sighting: Sighting) -> None:
+        """Nothing can repeat its fault, so it is reported once, with all targets that may have caused it."""
+        if sighting.rivals:
+            rivals = join_truncated(sorted(rival.replace("=", " -> ") for rival in sighting.rivals))
+            text = f"{sighting.weakness.evidence}; the same fault also hit {rivals}, which may be the cause instead"
+            sighting = dataclasses.replace(sighting, weakness=replace(sighting.weakness, evidence=text))
+        self._confirm(application, sighting)
 
     def _known(self, weakness: Weakness) -> Weakness | None:
         return next((each for each in self.weaknesses if _is_same(each, weakness)), None)
@@ -241,7 +282,7 @@ class Findings:
         if not seen and subject not in self.alone and coverage.may_have_been_idle(application, trial, subject):
             self.alone.add(subject)
             return
-        is_harmless = all(sighting.weakness.accepted_by == ADVICE for sighting in seen)
+        is_harmless = all(sighting.weakness.is_advice for sighting in seen)
         if is_harmless and coverage.was_masked(application, trial, subject):
             return
         is_waived = any(limits.is_accepted_doubt(application, each) for each in cells)
@@ -249,6 +290,8 @@ class Findings:
         omission = coverage.omission(application, trial, subject, self._results[-1], doubts)
         if subject.stage is Stage.AWAY_AT_START and not (omission and omission.omission is Omission.NOT_MEASURED):
             omission = self._doubt_about_start(application, trial, subject) or omission
+        if subject.stage in JUDGED_BY_SILENCE:
+            omission = omission or self._doubt_about_isolation(application, trial, subject)
         verdicts = [self._results[-1].verdict, *([Verdict.WAIVED] if is_waived else [])]
         for earlier in self.suspected.pop(subject, []):
             again = next((each for each in seen if _is_same(each.weakness, earlier.weakness)), None)
@@ -259,7 +302,7 @@ class Findings:
                 self._unconfirmed.append(replace(earlier.weakness, doubt=doubt))
                 verdicts.append(UNKNOWN if self._known(earlier.weakness) is None else PASS)
             elif self._known(earlier.weakness) is None:
-                is_symptom = again.weakness.kind is WeaknessKind.FAILED_REQUESTS
+                is_symptom = (earlier.weakness.kind, again.weakness.kind) in _CAUSES_WITH_SYMPTOMS
                 best = earlier if is_symptom and not earlier.rivals else again
                 best = dataclasses.replace(best, watch_s=earlier.watch_s, hold_s=max(earlier.hold_s, again.hold_s))
                 self._confirm(application, _with_experiments(best, earlier.weakness.experiments))
@@ -286,9 +329,9 @@ class Findings:
 
     def _doubt_about_start(self, application: Application, trial: Trial, subject: Subject) -> Untested | None:
         call = application.call(subject)
-        if causes.has_started(trial, call.caller):
+        if any(pod.ready and pod.ready[0] <= trial.lifted for pod in trial.new_pods(call.caller)):
             return None
-        if not causes.started_without(trial, application, call):
+        if not advice.started_without(trial, application, call):
             return Untested(
                 subject, Omission.NOT_MEASURED, "the dependency came back before a new pod had time to start"
             )
@@ -297,6 +340,14 @@ class Findings:
         if reason := application.unavailable.get(Stage.SILENT):
             return Untested(subject, Omission.NOT_APPLICABLE, reason)
         reason = "a new pod did not start, and no silence has shown whether it can serve alone"
+        return Untested(subject, Omission.NOT_MEASURED, reason)
+
+    def _doubt_about_isolation(self, application: Application, trial: Trial, subject: Subject) -> Untested | None:
+        scene = Scene.of_call(trial, application, subject)
+        has_failures = any(map(trial.failures, (*trial.of([scene.service]), *scene.own_clients)))
+        if not has_failures or application.call(subject).ends in self._not_needed_by:
+            return None
+        reason = "requests failed, and no silence has shown whether they need the dependency"
         return Untested(subject, Omission.NOT_MEASURED, reason)
 
     def _may_be_of_rival(self, earlier: Sighting, *, is_clear: bool) -> bool:
@@ -309,14 +360,15 @@ class Findings:
         """Leave out the stages that can show nothing, given what is known by now."""
         if subject.stage is Stage.SILENT and trial.fault.target_of(subject) in trial.unused:
             unused = application.call(subject)
-            for stage in (Stage.SLOW,) if unused.to_pods else (Stage.SLOW, application.loss_stage(unused)):
+            losses = [] if unused.to_pods else [application.loss_stage(unused)]
+            for stage in (*JUDGED_BY_SILENCE, *losses):
                 other = replace(subject, stage=stage)
                 self.unmeasured[other] = Untested(other, Omission.UNSUPPORTED, coverage.UNUSED)
         for call in self.with_lessons(application).calls:
-            gone = call.subject(application.loss_stage(call))
-            if call.breaks_caller and self.pending([gone]) and gone not in self.suspected:
-                reason = "it does not even recover from an orderly loss; fix that first"
-                self.unmeasured[gone] = Untested(gone, Omission.UNSUPPORTED, reason)
+            for abrupt in map(call.subject, (application.loss_stage(call), Stage.LOST_RESPONSES)):
+                if call.breaks_caller and self.pending([abrupt]) and abrupt not in self.suspected:
+                    reason = "it does not even recover from an orderly loss; fix that first"
+                    self.unmeasured[abrupt] = Untested(abrupt, Omission.UNSUPPORTED, reason)
 
     def give_up(self, subject: Subject, reason: str) -> None:
         """List a subject as not measured, so that it gets no further fault."""
@@ -359,10 +411,11 @@ class Findings:
                     self._measured_cells[Subject(row.name, cell.scenario)] = measured
 
     def _add_call(self, application: Application, trial: Trial, subject: Subject, *, is_measured: bool) -> None:
-        call = application.call(subject)
-        served = causes.served(trial, call.caller)
+        call, scene = application.call(subject), Scene.of_call(trial, application, subject)
+        served = needs.served(trial, call.caller)
+        self._not_needed_by[call.ends] = frozenset(requests.name for requests in needs.independent(scene))
         self._served[call.ends] = served.label if served else ""
-        if is_measured and (outcome := strengths.measure(application, trial, call)):
+        if is_measured and (outcome := strengths.measure(scene)):
             self.calls[subject] = outcome
             self._conclusions[-1].measured.dependencies.append(outcome)
 
@@ -374,9 +427,22 @@ def _with_support(application: Application, trial: Trial, sighting: Sighting) ->
     return evidence.with_evidence(trial, dataclasses.replace(sighting, weakness=weakness, is_repeated=is_repeated))
 
 
+def _with_one_culprit(sightings: Sequence[Sighting]) -> list[Sighting]:
+    """Give a client that nothing has cured one weakness, also if several targets may have broken it."""
+    first: dict[str, Weakness] = {}
+    for sighting in sightings:
+        if sighting.weakness.is_incurable and sighting.rivals and sighting.requests:
+            first.setdefault(sighting.requests.name, sighting.weakness)
+    return [
+        dataclasses.replace(seen, weakness=first[seen.requests.name])
+        if seen.weakness.is_incurable and seen.rivals and seen.requests
+        else seen
+        for seen in sightings
+    ]
+
+
 def _needs_no_repetition(sighting: Sighting) -> bool:
-    weakness = sighting.weakness
-    return sighting.is_predicted or sighting.is_repeated or weakness.is_incurable or weakness.accepted_by == ADVICE
+    return sighting.is_predicted or sighting.is_repeated or sighting.weakness.is_advice
 
 
 def _verdict_of(weakness: Weakness) -> Verdict:
@@ -398,10 +464,16 @@ def _is_same(first: Weakness, second: Weakness) -> bool:
     kinds = {first.kind, second.kind}
     if kinds == {WeaknessKind.LIMIT_EXCEEDED} and bool(first.accepted_by) != bool(second.accepted_by):
         return False  # an accepted outage does not excuse a longer one, or that of another scenario
-    if first.accepted_by == ADVICE != second.accepted_by:
+    if first.is_advice and not second.is_advice:
         return False  # nor does advice on a long timeout excuse a call that never ends
-    is_symptom_of_other = WeaknessKind.FAILED_REQUESTS in kinds and not kinds.isdisjoint(_SAME_SYMPTOM)
-    return first.key == second.key or (is_symptom_of_other and first.service == second.service)
+    if first.key == second.key:
+        return True
+    is_symptom = any(kinds == set(pair) for pair in _CAUSES_WITH_SYMPTOMS)
+    # Without DNS, a service loses all that it calls by name.
+    dependencies = {first.dependency, second.dependency}
+    is_dns_for_other = DNS in dependencies and "" not in dependencies and first.accepted_by == second.accepted_by
+    is_same_place = first.service == second.service and (len(dependencies) == 1 or is_dns_for_other)
+    return is_same_place and first.invariant is second.invariant and (len(kinds) == 1 or is_symptom)
 
 
 def _witnesses(sightings: Collection[Sighting]) -> set[tuple[str, str]]:

@@ -84,11 +84,18 @@ def _of_services(application: Application, kind: Kind, by_target: Subjects) -> t
         workloads = [workload for service in services for workload in service.row.workloads]
         if kind is Scenario.ROLLOUT and len({service.kind for service in services}) > 1:
             return False  # each kind needs other permissions
+        if PROCEDURES[kind].restarts_container and _share_journey(application, targets):
+            return False  # a kill can break it for good, and then no repetition can tell them apart
         return len(set(workloads)) == len(workloads) and all(
             hit(other).isdisjoint(needs(name)) for target, other in permutations(targets, 2) for name in hit(target)
         )
 
     return sorted(by_target, key=lambda name: (len(needs(name)), name)), independent
+
+
+def _share_journey(application: Application, targets: Sequence[str]) -> bool:
+    journeys = application.clients.journeys if application.clients else ()
+    return any(sum(application.may_need(entries, [target]) for target in targets) > 1 for entries in journeys)
 
 
 def _of_calls(application: Application, kind: Kind, by_target: Subjects) -> tuple[list[str], Rule]:

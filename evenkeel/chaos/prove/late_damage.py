@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
+from evenkeel.base.result.plan import Invariant, Subject, Weakness, WeaknessKind
 from evenkeel.chaos.prove import control_group
 from evenkeel.chaos.prove.durations import WATCH_S
 from evenkeel.chaos.prove.model import Application
@@ -61,12 +61,13 @@ class LateDamage:
             is_stuck = has_helped and bool(dependency)
             yield Sighting(
                 weakness=Weakness(
-                    WeaknessKind.NO_RECOVERY if is_stuck else WeaknessKind.FAILED_REQUESTS,
+                    WeaknessKind.NO_RECOVERY,
                     service,
                     dependency if is_stuck else "",
                     f"{requests[service].label} began to fail ({first.error}) {after_s:.0f} s after the fault was over",
                     application.services[service].row.workloads[0],
                     experiments=[experiment],
+                    invariant=Invariant.RECOVERY,
                 ),
                 subject=subject,
                 requests=requests[service],

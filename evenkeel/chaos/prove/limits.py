@@ -9,11 +9,12 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.baseline_line import OUTAGE_JITTER_S
 from evenkeel.base.result.matrix import Cell, Scenario
-from evenkeel.base.result.plan import Subject, Weakness, WeaknessKind
+from evenkeel.base.result.plan import Invariant, Subject, Weakness, WeaknessKind
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic.outages import is_failing
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault
+from evenkeel.chaos.prove.scene import suspects
 from evenkeel.chaos.prove.trial import Sighting, Trial
 
 
@@ -40,8 +41,8 @@ def exceeded(
         seconds = None if impact.cut_short else impact.seconds
         measured = replace(outcome.cell, effect=impact.effect, seconds=seconds, share=impact.share, blocked=False)
         is_known = _is_in_baseline(application, name, measured)
-        suspects = application.suspects(fault, "" if fault.hits_nodes else name)
-        for target in sorted(suspects):
+        targets = application.suspects(fault, "" if fault.hits_nodes else name)
+        for target in sorted(targets):
             blamed = name if fault.hits_nodes else target
             if blamed != name and blamed in explained:
                 continue  # they call each other
@@ -51,7 +52,7 @@ def exceeded(
                 weakness=replace(weakness, accepted_by="the baseline" if blamed == name and is_known else ""),
                 subject=outcome.subject if fault.hits_nodes else fault.subject_for(target, target),
                 requests=max(trial.of([name]), key=lambda each: len(trial.failures(each)), default=None),
-                rivals=suspects - {target},
+                rivals=targets - {target},
                 is_predicted=is_predicted and blamed == name,
                 limit_s=limit_s,
             )
@@ -65,7 +66,8 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
         outage = compute_outage(trial.calls(requests))
         cut_short = requests.is_failing or (fault.hits_nodes and is_failing(trial.calls(requests), trial.lifted, 0))
         seconds = None if cut_short else outage.proven_s
-        for target in fault.targets:
+        targets = suspects(application, fault, requests)
+        for target in sorted(targets):
             tested = _tested(fault, target)
             if not explained.isdisjoint(application.affected(fault, target).union(tested)):
                 continue
@@ -81,7 +83,7 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                     ),
                     subject=fault.subject_for(target, blamed),
                     requests=requests,
-                    rivals=application.suspects(fault, "") - {target},
+                    rivals=targets - {target},
                     limit_s=limit_s,
                 )
 
@@ -116,4 +118,6 @@ def _is_in_baseline(application: Application, service: str, cell: Cell) -> bool:
 
 def _weakness(application: Application, service: str, evidence: str, seconds: dict[str, float | None]) -> Weakness:
     workload = application.services[service].row.workloads[0]
-    return Weakness(WeaknessKind.LIMIT_EXCEEDED, service, "", evidence, workload, outages=seconds)
+    return Weakness(
+        WeaknessKind.LIMIT_EXCEEDED, service, "", evidence, workload, outages=seconds, invariant=Invariant.AVAILABILITY
+    )

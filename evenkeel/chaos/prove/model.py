@@ -40,6 +40,7 @@ class Service:
     labels: Mapping[str, str] = field(default_factory=dict)  # of its workload
     reads_secrets: bool = False
     has_data_volume: bool = False  # so that its files can outlast a container
+    is_single_process: bool = False  # its container was seen to run no process but its first
     probes_s: frozenset[float] = frozenset()  # until each of its readiness and liveness probes has failed
     start_s: float = 0.0
     stop_s: float = 0.0
@@ -93,6 +94,7 @@ class Call:
     measured: bool = False
     soft: bool = False  # a measurement has shown that the caller serves without it
     serves: str = ""  # a request that this run has seen the caller serve without it
+    not_needed_by: frozenset[str] = frozenset()  # the names of all clients that it has seen to succeed without it
     breaks_caller: bool = False  # this run has confirmed that the caller does not recover from losing it
     expected: bool = True  # it is written down that the caller needs it, or that may be so in an unread place
     reference: str = ""  # what a fault blocks, such as `Service shop/db` or `db.example:5432`; empty if nothing can
@@ -121,6 +123,7 @@ class Clients:
     measured: frozenset[str] = frozenset()  # a request to them succeeds
     serving: frozenset[str] = frozenset()  # a real one does, which may also reach their dependencies
     has_own: bool = False  # the user has a journey or another client, which may reach any service
+    journeys: Sequence[frozenset[str]] = ()  # the services to which each connects; empty if that is not known
     failed_probes: Mapping[str, str] = field(default_factory=dict)  # the responses to the policy's probes that fail
     accepted: frozenset[str] = frozenset()  # the policy accepts that they are not tested
 
@@ -156,9 +159,14 @@ class Application:
         stages = [
             call.subject(stage)
             for call in self.calls
-            for stage in (Stage.SILENT, Stage.SLOW, self.loss_stage(call), Stage.AWAY_AT_START)
+            for stage in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES, self.loss_stage(call), Stage.AWAY_AT_START)
         ]
         crashes = [Subject(row.name, stage=Stage.CRASH) for row in rows if self.is_whole]
+        crashes += [
+            Subject(name, stage=Stage.PROCESS)
+            for name, service in self.services.items()
+            if self.is_whole and not service.is_single_process
+        ]
         lookups = [Subject(call.caller, stage=Stage.DNS) for call in self.calls if self.is_whole]
         return list(dict.fromkeys([*stages, *own, *crashes, *lookups, *cells]))
 
@@ -207,6 +215,21 @@ class Application:
         while further := {call.caller for call in self.calls if call.dependency in reached} - reached:
             reached |= further
         return reached
+
+    def connected_to(self, services: Collection[str]) -> set[str]:
+        """Return the services that a journey through these may need: what they call, and who else calls that.
+
+        The latter may be the workers of a queue. Services that only share the Kubernetes API are not connected.
+        """
+        links = [set(call.ends) for call in self.calls if call.dependency != KUBERNETES_API]
+        reached = set(services)
+        while further := {end for link in links if link & reached for end in link} - reached:
+            reached |= further
+        return reached
+
+    def may_need(self, entries: Collection[str], services: Collection[str]) -> bool:
+        """Return whether a journey with these `entries` may need one of `services`. Without any, it may need all."""
+        return not self.connected_to(entries).isdisjoint(services) if entries else bool(services)
 
     def nearest_first(self, services: Collection[str]) -> list[str]:
         """Return the testable ones among these services and their dependencies. A caller precedes what it calls."""

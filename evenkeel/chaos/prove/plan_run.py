@@ -33,15 +33,17 @@ from evenkeel.chaos.experiment.conclusion import grafana, history_file
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.prove import durations, estimation, health, peak_load, recording, reproducers
-from evenkeel.chaos.prove.dependency_observation import observe_cluster, unknown_calls
+from evenkeel.chaos.prove.dependency_observation import observe_cluster, single_process_services, unknown_calls
 from evenkeel.chaos.prove.evidence import OutputReader
 from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
 from evenkeel.chaos.prove.fault_history import CALLER_KIND, FaultHistory, SavedTrial
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.late_damage import LAST_WATCH_S, LateDamage
 from evenkeel.chaos.prove.model import Application, Plan, PlannedFault
+from evenkeel.chaos.prove.next_step import End, Watch, next_step, reason_to_abort
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.replanning import Replanner
+from evenkeel.chaos.prove.scenarios import PROCEDURES
 from evenkeel.chaos.prove.scope import Scope, rights_advice
 from evenkeel.chaos.prove.services import results as service_results
 from evenkeel.chaos.prove.traffic import Traffic
@@ -66,9 +68,6 @@ logger = logging.getLogger("evenkeel.experiments")
 
 HEALTH_TIMEOUT_S = 60.0
 REASON_WIDTH = 130  # two lines of progress; the report has all of it
-MAX_FAULTS_IN_VAIN = 2  # in a row; each waits for a baseline that the next is unlikely to get
-MAX_OVERLOADS = 4  # in a row
-OVERLOADED = "the cluster stays overloaded; give it more CPU, or test fewer services at a time"
 
 ENDING_ERRORS = (
     *(ClusterError, UsageError, RefusedError, GuardError, JournalError, StateError, LeaseBusyError),
@@ -98,6 +97,7 @@ class PlanRun:
         self.plan = Plan([], [])
         self._start_s: dict[str, float] = {}  # a pod that a fault has made unready seems to have started only then
         self._stop_s: dict[str, float] = {}  # no manifest shows that a program ignores SIGTERM
+        self._single_process: set[str] = set()
         self._peaks: RecordedUsage | None = None
         self._latest: FaultHistory | None = None
         self._degraded: dict[str, str] = {}
@@ -127,7 +127,10 @@ class PlanRun:
         application = self.findings.with_lessons(self.estimates.application)
         services = {
             name: dataclasses.replace(
-                each, start_s=self._start_s.setdefault(name, each.start_s), stop_s=self._stop_s.get(name, each.stop_s)
+                each,
+                start_s=self._start_s.setdefault(name, each.start_s),
+                stop_s=self._stop_s.get(name, each.stop_s),
+                is_single_process=name in self._single_process,
             )
             for name, each in application.services.items()
         }
@@ -151,7 +154,7 @@ class PlanRun:
     def problems(self) -> list[str]:
         """What the run has left broken."""
         unrelated = {*self._degraded, *(self._repairer.broken_before or ())}
-        broken = sorted(filter(None, (self._repairer.broken - unrelated) | self._repairer.stalled))
+        broken = sorted(filter(None, (self._repairer.broken - unrelated) | self._traffic.given_up))
         if broken and any(each.starvation for each in self.findings.experiments[-1:]):
             return [*self._repairer.problems, f"Still failing in the overloaded cluster: {', '.join(broken)}."]
         return [*self._repairer.problems, *(f"{name} still fails, and needs your attention" for name in broken)]
@@ -175,6 +178,11 @@ class PlanRun:
                 with self._traffic.with_locust():
                     self._observe(self.settings)
                 self._traffic.require_done_work()
+                kinds = {subject.kind for subject in self._pending()}
+                if Stage.PROCESS in kinds:
+                    self._single_process = single_process_services(self.settings, self.estimates.application)
+                if any(PROCEDURES[kind].has_burst for kind in kinds):
+                    self._traffic.try_bursts()
         self.plan = self._replanner.plan(self.application, self._pending())
 
     def check_probe_pods(self) -> str:
@@ -194,38 +202,48 @@ class PlanRun:
         return [self._replanner.dry_run(self.application, fault) for fault in self.plan.faults]
 
     def run_faults(self, was_interrupted: Callable[[], bool], on_start: FaultCallback, on_result: FaultCallback) -> str:
-        """Run the first fault of the plan until it has none. Return why the run ends before that, if it does."""
+        """Take one step after another until the run ends. Return why that is early, if it is."""
         self._repairer.was_interrupted = was_interrupted
         rollouts = (fault for fault in self.plan.faults if fault.kind is Scenario.ROLLOUT)
         self._repairer.rolled_out = {target for fault in rollouts for target in fault.targets}
-        while self.plan.faults and not was_interrupted():
-            on_start(fault := self.plan.faults[0])
-            try:
-                result = self._run_fault(fault)
-            except UnmeasuredError as error:
-                for subject in error.subjects:
-                    self.findings.give_up(subject, str(error))
-                self._plan_again(fault)
-                continue
-            on_result(fault)
-            if was_interrupted():
-                break
-            if reason := self._reason_to_stop(result):
-                return reason
-            self._suspect_late_damage()
-            if problems := self._health_problems(fault):
-                self._repairer.note_end()
-                unhealthy = f"the cluster is not healthy: {'; '.join(problems)}; repair that, and run this again"
-                return OVERLOADED if result.starvation else unhealthy
-            self._plan_again(fault)
-            if not self.plan.faults:
-                progress.report(f"watching for late damage, for {LAST_WATCH_S:.0f} s")
-                time.sleep(max(0.0, min(LAST_WATCH_S, self._replanner.remaining_s)))
-                if self._suspect_late_damage():
-                    self._plan_again(fault)
-            if not self.plan.faults:
-                self._repairer.note_end()
+        unhealthy: list[str] = []
+        has_watched = False
+        while not was_interrupted():
+            step = next_step(self.plan, self.findings.experiments, unhealthy, has_watched=has_watched)
+            has_watched = isinstance(step, Watch)
+            if isinstance(step, End):
+                if self.findings.experiments:
+                    self._repairer.note_end()
+                return step.reason
+            if isinstance(step, Watch):
+                self._watch_last_fault()
+            elif self._try_fault(step, on_start, on_result) and not was_interrupted():
+                if reason := reason_to_abort(self.findings.experiments, is_namespace=bool(self.scope.namespaces)):
+                    return reason
+                self._suspect_late_damage()
+                if not (unhealthy := self._health_problems(step)):
+                    self._plan_again(step)
         return ""
+
+    def _try_fault(self, fault: PlannedFault, on_start: FaultCallback, on_result: FaultCallback) -> bool:
+        """Run a fault and return True, unless some of its subjects can't be measured. Those are given up."""
+        on_start(fault)
+        try:
+            self._run_fault(fault)
+        except UnmeasuredError as error:
+            for subject in self._pending():
+                if subject in error.subjects:
+                    self.findings.give_up(subject, str(error))
+            self._plan_again(fault)
+            return False
+        on_result(fault)
+        return True
+
+    def _watch_last_fault(self) -> None:
+        progress.report(f"watching for late damage, for {LAST_WATCH_S:.0f} s")
+        time.sleep(max(0.0, min(LAST_WATCH_S, self._replanner.remaining_s)))
+        if self._suspect_late_damage() and self._latest:
+            self._plan_again(self._latest.fault)
 
     def _suspect_late_damage(self) -> bool:
         """Add what has broken since it recovered from a fault, and return whether anything has."""
@@ -325,9 +343,9 @@ class PlanRun:
             self.estimates = self._estimate()
 
     def _pending(self) -> Collection[Subject]:
-        return self.findings.pending(self.scope.subjects(self.estimates.application))
+        return self.findings.pending(self.scope.subjects(self.application))
 
-    def _run_fault(self, fault: PlannedFault) -> Result:
+    def _run_fault(self, fault: PlannedFault) -> None:
         application = self.application
         offered = peak_load.offer(self.estimates, fault, self.settings)
         suspected = [each for subject in fault.subjects for each in self.findings.suspected.get(subject, ())]
@@ -369,7 +387,6 @@ class PlanRun:
         outcome = shorten(self._outcome(fault, results, known), REASON_WIDTH, placeholder=" …")
         progress.record(f"fault {len(results)}: {outcome}")
         grafana.annotate_and_report(self.settings, results[-1])
-        return results[-1]
 
     def _outcome(self, fault: PlannedFault, results: Sequence[Result], known: int) -> str:
         """Describe the latest fault, before which `known` weaknesses were confirmed."""
@@ -404,13 +421,3 @@ class PlanRun:
             test_file=reproducers.file_name(application, weakness),
             test=reproducers.source(application, sighting, self.settings),
         )
-
-    def _reason_to_stop(self, result: Result) -> str:
-        if result.stop_reason and self.scope.namespaces:
-            return "a stop condition ended an earlier fault"
-        results = self.findings.experiments
-        if sum(each.injected is None for each in results[-MAX_FAULTS_IN_VAIN:]) == MAX_FAULTS_IN_VAIN:
-            return f"{MAX_FAULTS_IN_VAIN} faults in a row could not start"
-        if sum(bool(each.starvation) and each.verdict != PASS for each in results[-MAX_OVERLOADS:]) == MAX_OVERLOADS:
-            return OVERLOADED
-        return ""

@@ -9,6 +9,7 @@ from functools import partial
 from math import ceil, inf
 
 from evenkeel.base import progress
+from evenkeel.base.result.plan import Invariant
 from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S
@@ -22,7 +23,7 @@ from evenkeel.kube.clusters.cluster import ClusterError
 
 CURE_TIMEOUT_S = 20.0
 EXPECTED_LOSSES = 5  # a sample that should have so many losses has none in under 1% of all cases
-LOST_BY_RESTART = "a dependency had to be restarted, which may itself have lost the work"
+LOST_BY_RESTART = "a healthy service had to be restarted, which may itself have lost the work"
 STALLED = "none has been done since an earlier fault"
 
 
@@ -42,10 +43,16 @@ class Repairer:
     cures: dict[str, str] = field(default_factory=dict)  # by journey, the service whose restart has cured it before
     problems: list[str] = field(default_factory=list)
     undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
+    _searched_in_vain: set[str] = field(default_factory=set)  # the journeys for which every restart was tried
+    _no_correction: set[tuple[str, str]] = field(default_factory=set)  # a journey, and whose restart did not help
 
     def note_baseline(self, requests: Iterable[Requests]) -> None:
         """Count as broken what fails before a fault, and no longer what has recovered."""
-        self.broken = {each.service for each in requests if each.is_failing} | (self.broken & self.traffic.unready())
+        failing = [client for client in requests if client.is_failing]
+        self.traffic.given_up = {client.name for client in failing if client.journey} | self.stalled
+        self.broken = {client.service for client in failing if not client.journey} | (
+            self.broken & self.traffic.unready()
+        )
         self.broken_before = self.broken & (self.broken if self.broken_before is None else self.broken_before)
 
     def note_end(self) -> None:
@@ -65,12 +72,27 @@ class Repairer:
         restarts = self._restart_dependencies(application, stuck, trial.restarted)
         cured_by = {service: name for name, services in restarts.items() for service in services}
         self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # any other is late damage
-        revived = {} if is_overloaded else self._revive(application, trial)
+        undisturbed_since = self.undisturbed_since
+        revived, dead = ({}, set[str]()) if is_overloaded else self._revive(application, trial)
+        has_restarted_healthy = bool(restarts) or self.undisturbed_since > undisturbed_since
         work, resumed = self._settle(application, trial)
-        if restarts:
+        if has_restarted_healthy:
             work |= {name: each._replace(lost=0, problem=LOST_BY_RESTART) for name, each in work.items() if each.lost}
-        incurable = sorted(name for name in self.broken if trial.restarted.get(name) is False)
-        return replace(trial, cured_by=cured_by, work=work, resumed=revived | resumed, incurable=incurable)
+        traffic.given_up |= dead | self.stalled
+        losing = {name for name, settlement in work.items() if settlement.lost and not settlement.problem}
+        corrected_by = (
+            {} if is_overloaded else self._correct(application, trial, losing - resumed.keys() - self.stalled)
+        )
+        incurable = {name for name in self.broken if trial.restarted.get(name) is False}
+        incurable |= (dead | self.stalled) & self._searched_in_vain
+        return replace(
+            trial,
+            cured_by=cured_by,
+            work=work,
+            resumed=revived | resumed,
+            corrected_by=corrected_by,
+            incurable=sorted(incurable),
+        )
 
     def restart(
         self, application: Application, failing: Collection[str], known: Collection[str] = ()
@@ -112,7 +134,9 @@ class Repairer:
 
     def _settle(self, application: Application, trial: Trial) -> tuple[dict[str, Settlement], dict[str, str]]:
         """Return what has become of each journey's work, and whose restart has resumed a stalled one."""
-        work = dict.fromkeys(self.stalled, Settlement(0, 0, STALLED)) | self.traffic.settle(trial.healthy, self.stalled)
+        # No fault hits the services of a stalled journey any more, if they are known.
+        work = {name: Settlement(0, 0, STALLED) for name in self.stalled if not self.traffic.entries(name)}
+        work |= self.traffic.settle(trial.healthy, {*self.stalled, *self.traffic.given_up})
         losing = {name: each for name, each in work.items() if each.lost and not each.problem}
         samples = {name: ceil(EXPECTED_LOSSES * each.accepted / each.lost) for name, each in losing.items()}
         # The sample's work stays, so that the next fault has something stored that it can lose.
@@ -124,20 +148,48 @@ class Repairer:
         resumed, incurable = self._search_cure(application, trial, stalled(samples), stalled)
         self.stalled |= incurable
         if resumed:  # what had only been waiting is done by now
-            again = self.traffic.settle(trial.healthy, work.keys() - resumed)
+            again = self.traffic.settle_again(resumed, trial.healthy)
             work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
         return work, resumed
 
-    def _revive(self, application: Application, trial: Trial) -> dict[str, str]:
-        """Cure the journeys that keep failing although their services look healthy. Return whose restart has helped."""
-        failed = {requests.name for requests in trial.requests if requests.journey and requests.is_failing}
-        if not failed or not self.broken.isdisjoint(trial.failing):
-            return {}
+    def _correct(self, application: Application, trial: Trial, losing: set[str]) -> dict[str, str]:
+        """Return, by journey, the caller whose restart makes the failed checks hold, as if its cache was stale."""
+        corrected: dict[str, str] = {}
+        hit = {name for target in trial.fault.targets for name in application.origins(trial.fault, target)}
+        callers = (
+            _curable(application, trial.fault) - hit
+            if Invariant.INTEGRITY in trial.fault.procedure.invariants
+            else set()
+        )
+        for name in self._candidates(sorted(callers), {*trial.restarted, *application.failing}):
+            journeys = {
+                journey
+                for journey in losing - corrected.keys()
+                if application.may_need(self.traffic.entries(journey), [name])
+                and (journey, name) not in self._no_correction
+            }
+            if journeys and self._try_restart(application, name):
+                again = self.traffic.settle_again(journeys, trial.healthy)
+                right = {journey for journey, work in again.items() if not (work.lost or work.problem)}
+                corrected |= dict.fromkeys(right, name)
+                self._no_correction |= {(journey, name) for journey in journeys - right}
+        return corrected
+
+    def _revive(self, application: Application, trial: Trial) -> tuple[dict[str, str], set[str]]:
+        """Cure the journeys that keep failing although their services look healthy.
+
+        Return whose restart has cured each journey, and those that nothing has cured.
+        """
+        broken = self.broken.intersection(trial.failing)
+        journeys = (requests for requests in trial.requests if requests.journey and requests.is_failing)
+        failed = {journey.name for journey in journeys if not application.may_need(journey.entries, broken)}
+        if not failed:
+            return {}, set()
         failing = partial(self.traffic.failing_journeys, timeout_s=CURE_TIMEOUT_S)
         left = failing(failed, timeout_s=CURE_TIMEOUT_S if trial.restarted else 0)
         as_before = {name: self.cures[name] for name in failed - left if self.cures.get(name) in trial.restarted}
-        cured, _ = self._search_cure(application, trial, left, failing)
-        return as_before | cured
+        cured, left = self._search_cure(application, trial, left, failing)
+        return as_before | cured, failing(left)
 
     def _search_cure(
         self, application: Application, trial: Trial, broken: set[str], still_broken: Callable[[set[str]], set[str]]
@@ -145,16 +197,23 @@ class Repairer:
         """Restart one service after another. Return whose restart has cured each journey, and the other journeys."""
         cured: dict[str, str] = {}
         earlier = {self.cures.get(journey) for journey in broken}
+        curable = _curable(application, trial.fault)
+        entries = [self.traffic.entries(journey) for journey in broken]
+        needed = {name for name in curable if any(application.may_need(known, [name]) for known in entries)}
         likeliest_first = sorted(
-            _curable(application, trial.fault),
+            needed or curable,
             key=lambda name: (name not in earlier, bool(application.services[name].app.service), name),
         )
+        untried = set(likeliest_first) - {*trial.restarted, *application.failing}
         for name in self._candidates(likeliest_first, {*trial.restarted, *application.failing}):
             if not broken or not self._try_restart(application, name):
                 break
+            untried.remove(name)
             cured |= dict.fromkeys(broken - still_broken(broken), name)
             broken = broken - cured.keys()
         self.cures |= cured
+        if not untried:
+            self._searched_in_vain |= broken
         return cured, broken
 
     def _candidates(self, names: Iterable[str], spared: Collection[str]) -> Iterator[str]:

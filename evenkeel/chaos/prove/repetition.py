@@ -11,7 +11,7 @@ from msgspec import structs
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import WeaknessKind
 from evenkeel.chaos.clients.traffic import outages
-from evenkeel.chaos.prove import causes
+from evenkeel.chaos.prove import diagnosis
 from evenkeel.chaos.prove.durations import LONG_BASELINE_S, PROPAGATION_S
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.trial import Requests, Sighting, Trial
@@ -36,7 +36,7 @@ def is_repeated_by_rollback(application: Application, trial: Trial, sighting: Si
     rollout = replace(trial, ended=boundary)
     rollback = replace(trial, injected=trial.lifted, requests=[_since(sent, boundary) for sent in trial.requests])
     return all(
-        any(seen.weakness.key == sighting.weakness.key for seen in causes.diagnose(half, application))
+        any(seen.weakness.key == sighting.weakness.key for seen in diagnosis.diagnose(half, application))
         for half in (rollout, rollback)
     )
 

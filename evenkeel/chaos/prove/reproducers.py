@@ -7,16 +7,18 @@ import re
 import shlex
 from pathlib import Path
 from textwrap import fill, indent
+from typing import assert_never
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Stage, Weakness
+from evenkeel.base.result.plan import Invariant, Stage, Subject, Weakness
 from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.base.wording import relative_path
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove import durations, experiments
 from evenkeel.chaos.prove.experiments import possible_aliases
+from evenkeel.chaos.prove.invariants import MIN_HARM_S
 from evenkeel.chaos.prove.model import Application, Service
-from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits
+from evenkeel.chaos.prove.scenarios import PAUSE_S, PROCEDURES, Hits, Step
 from evenkeel.chaos.prove.trial import STEADY_S, Sighting
 from evenkeel.report.plan import describe_weakness, remedy
 
@@ -25,6 +27,9 @@ WIDTH = 100
 MIN_RECOVERY_TIMEOUT_S = 300.0
 RACE_ROUNDS = 3
 _RACES = (Kind.CUT_AT_SHUTDOWN, Kind.FAILED_REQUESTS, Kind.READY_TOO_EARLY)
+CLIENT = "client"
+_RESTARTS = (Kind.COUPLED_LIVENESS, Kind.RESTARTS)
+_RECOVERS = f"eventually({CLIENT}.succeeding, within_s={durations.RESPOND_WITHIN_S:.0f})"
 _MODULE_USES = {"os": "os.path.abspath(", "time": "time.sleep("}
 _TEMPLATE = '''\
 """{description}
@@ -125,21 +130,26 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
         hit = application.services[sighting.subject.service]
         return [_call("assert_survives", PROCEDURES[sighting.subject.kind].fault, app=_app(hit))]
     within, after = _assertions(application, sighting)
-    lines = _fault(application, sighting, within)
+    lines = _steps(application, sighting, within)
     lines += [f"time.sleep({sighting.watch_s:.0f})  # the damage shows late"] if sighting.watch_s else []
     lines += after
     if sighting.is_faint and sighting.weakness.kind in _RACES and sighting.subject.scenario is Scenario.ROLLOUT:
         lines = [f"for _ in range({RACE_ROUNDS}):  # one rollout may not show this rare failure", *_indented(lines)]
+    if _is_restart_of_other(sighting):
+        lines.insert(0, f"restarts = {_call('restarts', _app(application.services[sighting.weakness.service]))}")
+    for reference, name in _journeys(sighting).items():
+        if name != CLIENT:
+            lines = _block(f"chaos.journey({_path(reference, settings)}) as {name}", lines)
+    return _with_client(application, sighting, settings, lines)
+
+
+def _with_client(application: Application, sighting: Sighting, settings: Settings, lines: list[str]) -> list[str]:
     requests = sighting.requests
-    service = application.services[sighting.subject.service]
-    if sighting.subject.stage is Stage.SLOW and service.app.service:
-        lines = _block(_call("probe", service.row.name), lines)
-        lines[0] += "  # twice the load"
-    procedure = PROCEDURES[sighting.subject.kind]
-    if requests is None and (procedure.is_held or procedure.restarts_container) and service.app.service:
-        return _block(_call("probe", service.row.name), lines)
     if requests is None:
-        return lines
+        service = application.services[sighting.weakness.service]
+        procedure = PROCEDURES[sighting.subject.kind]
+        needs_requests = procedure.is_held or procedure.restarts_container or _is_restart_of_other(sighting)
+        return _block(_call("probe", service.row.name), lines) if needs_requests and service.app.service else lines
     if requests.target is not None:
         client = _call("probe", requests.target.service, requests.target.request)
     elif requests.journey:
@@ -149,40 +159,86 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
         client = f"chaos.locust({_path(locustfile, settings)})"
     if sighting.is_stalled:
         later = _block(f"{client} as later", [f"time.sleep({STEADY_S:.0f})"])
-        return [*_block(f"{client} as client", lines), *later, "assert later.lost == 0"]
-    return _block(f"{client} as client", lines)
+        return [*_block(f"{client} as {CLIENT}", lines), *later, "assert later.lost == 0"]
+    return _block(f"{client} as {CLIENT}", lines)
 
 
-def _fault(application: Application, sighting: Sighting, within: list[str]) -> list[str]:
+def _journeys(sighting: Sighting) -> dict[str, str]:
+    """Return a variable for each journey that the test needs. Without a client that has shown it, it needs all."""
+    own = sighting.requests.journey if sighting.requests else ""
+    needed = sighting.bursts if sighting.requests else sighting.journeys
+    return {reference: CLIENT if reference == own else f"journey_{n}" for n, reference in enumerate(needed, 1)}
+
+
+def _is_restart_of_other(sighting: Sighting) -> bool:
+    """Return whether containers have restarted that the fault's block does not follow."""
     subject = sighting.subject
-    procedure = PROCEDURES[subject.kind]
-    name, target = procedure.fault, procedure.variant
+    is_followed = sighting.weakness.service == subject.service and subject.stage is not Stage.GONE
+    return sighting.weakness.kind in _RESTARTS and not is_followed
+
+
+def _steps(application: Application, sighting: Sighting, within: list[str]) -> list[str]:
+    """Return the steps of the scenario as code. Each `with` statement encloses all later steps, and then `within`."""
+    lines = within
+    for step in reversed(PROCEDURES[sighting.subject.kind].steps):
+        if not (step is Step.AWAIT_RECOVERY and within):  # which says itself what it waits for
+            lines = _step(application, sighting, step, lines)
+    return lines
+
+
+def _step(application: Application, sighting: Sighting, step: Step, rest: list[str]) -> list[str]:
+    subject = sighting.subject
     service = application.services[subject.service]
-    if procedure.is_held:
-        within = [f"time.sleep({_hold_s(sighting, service):.0f})", *within]
+    bursts = [f"{name}.burst()" for reference, name in _journeys(sighting).items() if reference in sighting.bursts]
+    match step:
+        case Step.DOUBLE_REQUESTS:
+            header = f"with {_call('probe', service.row.name)}:  # twice the load"
+            return [header, *_indented(rest)] if service.app.service else rest
+        case Step.INJECT_IN_BURST if bursts:
+            return _block(
+                f"{_fault(application, subject)[:-1]}, start=False) as fault", [*bursts, "fault.start()", *rest]
+            )
+        case Step.INJECT | Step.INJECT_IN_BURST:
+            return _block(f"{_fault(application, subject)} as fault", rest)
+        case Step.INJECT_WITHOUT_DEPENDENCY:
+            called, dependency = application.call(subject).service, application.services[subject.dependency]
+            away = _call("patched", f"service/{called}", experiments.NO_ENDPOINTS, app=_app(dependency))
+            wait = f"time.sleep({durations.withdrawal_s(application, [called]):.0f})  # until nothing leads to its pods"
+            return _block(away, [wait, *_step(application, sighting, Step.INJECT, rest)])
+        case Step.BURST:
+            return [*bursts, *rest]
+        case Step.PAUSE:
+            return [f"time.sleep({PAUSE_S:.0f})", *rest] if bursts else rest
+        case Step.HOLD:
+            return [f"time.sleep({_hold_s(sighting, service):.0f})", *rest]
+        case Step.AWAIT_RECOVERY if subject.stage is Stage.AWAY_AT_START:  # the new pod need not become Ready
+            return [f"time.sleep({durations.start_timeout_s(service):.0f})", "fault.stop()", *rest]
+        case Step.AWAIT_RECOVERY:
+            return [_recovery(subject.kind, service), *rest]
+        case Step.AWAIT_RESPONSES:
+            return [_RECOVERS, *rest] if sighting.weakness.invariant is Invariant.BOUNDED_WAITING else rest
+        case Step.REFUSE | Step.AWAIT_QUIET:  # the end of a test's block does as much as its assertions need
+            return rest
+        case _:
+            assert_never(step)
+
+
+def _fault(application: Application, subject: Subject) -> str:
+    procedure = PROCEDURES[subject.kind]
+    service = application.services[subject.service]
     if procedure.hits is Hits.CALL:
         dependency = application.call(subject).reference.removeprefix("Service ")
         edges = [f"{_app(service)}={end}" for end in possible_aliases(application, subject) or [dependency]]
-        return _block(f"{_call('fault', name, edges=edges, target=target)} as fault", within)
+        return _call("fault", procedure.fault, edges=edges, target=procedure.variant)
     dependencies = {**application.services, **application.prerequisites}
     hit = dependencies[subject.dependency] if subject.kind in (Stage.GONE, Stage.RESTARTED) else service
     apps = f"{_app(hit)},{_app(service)}" if subject.kind is Stage.RESTARTED else _app(hit)
-    fault = f"{_call('fault', name, app=apps, target=target)} as fault"
-    if subject.kind is not Stage.AWAY_AT_START:
-        return _block(fault, within or [_recovery(subject.kind, hit)])
-    called = application.call(subject).service
-    away = _call(
-        "patched", f"service/{called}", experiments.NO_ENDPOINTS, app=_app(application.services[subject.dependency])
-    )
-    wait_s = durations.start_timeout_s(service)
-    restart = _block(fault, within or [f"time.sleep({wait_s:.0f})", "fault.stop()"])
-    withdrawal_s = durations.withdrawal_s(application, [called])
-    return _block(away, [f"time.sleep({withdrawal_s:.0f})  # until nothing leads to its pods", *restart])
+    return _call("fault", procedure.fault, app=apps, target=procedure.variant)
 
 
 def _hold_s(sighting: Sighting, caller: Service) -> float:
     kind = sighting.weakness.kind
-    if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK):
+    if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK) and sighting.subject.stage is Stage.SILENT:
         return durations.MIN_HOLD_S  # later requests may queue behind calls that do time out
     stop_s = caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0
     return max(sighting.hold_s, durations.hold_s(caller, sighting.subject.kind) + stop_s)
@@ -200,26 +256,29 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     """Return the lines within the fault's block, and those after it."""
     kind, subject = sighting.weakness.kind, sighting.subject
     service = application.services[sighting.weakness.service]
-    recovers = f"eventually(client.succeeding, within_s={durations.RESPOND_WITHIN_S:.0f})"
     if sighting.is_stalled:
-        return [], [recovers, f"time.sleep({durations.RESPOND_WITHIN_S:.0f})  # for reconnecting"]
+        return [], [_RECOVERS, f"time.sleep({durations.RESPOND_WITHIN_S:.0f})  # for reconnecting"]
     if sighting.lasts:
-        return [], [recovers] if sighting.requests else []  # the block itself waits for Ready pods
+        return [], [_RECOVERS] if sighting.requests else []  # the block itself waits for Ready pods
     if kind is Kind.WORK_LOST:
         return [], ["assert client.lost == 0"]
-    if kind in (Kind.COUPLED_LIVENESS, Kind.RESTARTS):
+    if _is_restart_of_other(sighting):
+        return [], [f"time.sleep({durations.WATCH_S:.0f})", f"assert {_call('restarts', _app(service))} == restarts"]
+    if kind in _RESTARTS:
         return [], ["assert fault.restarts == 0"]
     if kind is Kind.COUPLED_START:
         return [f"fault.wait_for_recovery(within_s={durations.start_timeout_s(service):.0f})"], []
     if kind is Kind.COUPLED_READINESS:
         return ["assert client.succeeding()"], []
     if kind in (Kind.STATE_LOST, Kind.MISSING_TIMEOUT):
-        return [], [recovers, f"assert {json.dumps(sighting.error)} not in client.errors"]
+        return [], [_RECOVERS, f"assert {json.dumps(sighting.error)} not in client.errors"]
+    if kind is Kind.NOT_ISOLATED:
+        return [], [_RECOVERS, f"assert client.failed == 0 or client.max_outage_s <= {MIN_HARM_S:g}"]
     if kind is Kind.LIMIT_EXCEEDED:
         # Even without a failure, `max_outage_s` is at least the time between two calls.
         or_short = f" or client.max_outage_s <= {sighting.limit_s:g}" if sighting.limit_s else ""
-        return [_recovery(subject.kind, service), recovers], [f"assert client.failed == 0{or_short}"]
+        return [_recovery(subject.kind, service), _RECOVERS], [f"assert client.failed == 0{or_short}"]
     if kind is Kind.READY_TOO_EARLY and (subject.scenario is Scenario.POD or service.replicas < 2):
         waits = [_recovery(subject.kind, service), f"time.sleep({durations.PROPAGATION_S:.0f})"]
         return [*waits, "assert client.succeeding()"], []
-    return [], [recovers, "assert client.failed == 0"]
+    return [], [_RECOVERS, "assert client.failed == 0"]

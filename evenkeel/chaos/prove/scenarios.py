@@ -1,13 +1,16 @@
-"""Describes each kind of planned fault as data, for the planner, the executor and the generated tests."""
+"""Describes each kind of planned fault as data. `execution` runs its steps, and `reproducers` prints them as a test."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Stage
+from evenkeel.base.result.plan import Invariant, Stage
+from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
+
+DNS = "DNS"  # as the dependency of a weakness
 
 
 class Hits(Enum):
@@ -19,30 +22,107 @@ class Hits(Enum):
     NODES = auto()
 
 
+class Step(Enum):
+    """One thing that is done in a scenario. What a step begins lasts until the last step has ended."""
+
+    DOUBLE_REQUESTS = auto()
+    INJECT = auto()
+    INJECT_IN_BURST = auto()  # so that the fault meets work in flight
+    INJECT_WITHOUT_DEPENDENCY = auto()  # whose Service loses its endpoints first
+    BURST = auto()  # the journeys make further calls, which overlap
+    PAUSE = auto()
+    HOLD = auto()  # counted from the injection
+    REFUSE = auto()  # calls fail at once instead of waiting, which shows the requests that can do without them
+    AWAIT_RECOVERY = auto()  # of the pods
+    AWAIT_RESPONSES = auto()  # no more are lost, so requests must succeed again
+    AWAIT_QUIET = auto()  # the rollback could otherwise end an outage, or prolong it with one of its own
+
+
 @dataclass(frozen=True)
 class Procedure:
-    """A `fault` of the catalogue in one of its variants, and how a plan uses it."""
+    """A `fault` of the catalogue in one of its variants, the steps around it, and the invariants that judge it."""
 
     hits: Hits
     fault: str
+    steps: Sequence[Step]
+    invariants: Collection[Invariant]
     variant: str = ""
-    is_held: bool = False  # it is a filter that stays for a set time; any other fault stays until the recovery
     replaces_pods: bool = False  # so replacing the target's pods once more is no cure
     restarts_container: bool = False  # the kubelet's back-off grows with each restart, so the outage fills no cell
+    is_planned: bool = False  # it is routine maintenance, in which a replicated service may fail no request
+    is_about_callers: bool = False  # each subject's caller is judged, and not the target itself
+    takes_away: str = ""  # what the target has to do without, if that is no service
+    hold_s: float = 0.0  # 0: until each liveness and readiness probe of the callers can have failed
 
+    @property
+    def is_held(self) -> bool:
+        """Whether it is a filter that stays for a set time. Any other fault stays until the recovery."""
+        return Step.HOLD in self.steps
+
+    @property
+    def has_burst(self) -> bool:
+        """Whether the calls of journeys overlap in it."""
+        return Step.BURST in self.steps or Step.INJECT_IN_BURST in self.steps
+
+
+JUDGED_BY_SILENCE = (Stage.SLOW, Stage.LOST_RESPONSES)  # which shows the requests that don't need the dependency
+PAUSE_S = LOSS_S - 4  # so that some calls of a burst lose a response, and then succeed by a retry
+DNS_HOLD_S = 34.0  # kubeadm lets CoreDNS cache a name for 30 s
+
+_RECOVER = (Step.INJECT, Step.AWAIT_RECOVERY)
+_MAINTAIN = (*_RECOVER, Step.AWAIT_QUIET)
+_KILL = (Step.INJECT_IN_BURST, Step.AWAIT_RECOVERY)
+_HOLD = (Step.INJECT, Step.HOLD)
+_HOLD_UNDER_LOAD = (Step.DOUBLE_REQUESTS, Step.INJECT, Step.BURST, Step.HOLD)
+
+_OF_PODS = (Invariant.RECOVERY, Invariant.INTEGRITY, Invariant.ISOLATION, Invariant.AVAILABILITY)
+_OF_NODES = (Invariant.RECOVERY, Invariant.AVAILABILITY)  # they hit too much to show where work was lost
+_OF_CALLS = (Invariant.RECOVERY, Invariant.INTEGRITY, Invariant.ISOLATION)
 
 PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
-    Scenario.POD: Procedure(Hits.ITSELF, "pod-kill", replaces_pods=True),
-    Scenario.ROLLOUT: Procedure(Hits.ITSELF, "rolling-update", replaces_pods=True),
-    Scenario.NODE: Procedure(Hits.NODES, "node-power-cut"),
-    Scenario.ZONE: Procedure(Hits.NODES, "zone-outage"),
-    Scenario.CONTROL_PLANE: Procedure(Hits.NODES, "master-power-cut"),
-    Scenario.DRAIN: Procedure(Hits.NODES, "node-drain"),
-    Stage.CRASH: Procedure(Hits.ITSELF, "container-kill", restarts_container=True),
-    Stage.DNS: Procedure(Hits.ITSELF, "dns-failure", is_held=True),
-    Stage.SILENT: Procedure(Hits.CALL, "dependency-block", "reset", is_held=True),
-    Stage.SLOW: Procedure(Hits.CALL, "dependency-delay", is_held=True),
-    Stage.GONE: Procedure(Hits.DEPENDENCY, "pod-cut-off", "deleted", replaces_pods=True),
-    Stage.RESTARTED: Procedure(Hits.DEPENDENCY, "container-kill", restarts_container=True),
-    Stage.AWAY_AT_START: Procedure(Hits.DEPENDENCY, "pod-kill", "delete"),  # of the caller, within a patch
+    Scenario.ROLLOUT: Procedure(
+        Hits.ITSELF, "rolling-update", _MAINTAIN, _OF_PODS, replaces_pods=True, is_planned=True
+    ),
+    Scenario.POD: Procedure(Hits.ITSELF, "pod-kill", _RECOVER, _OF_PODS, replaces_pods=True),
+    Stage.SILENT: Procedure(
+        Hits.CALL, "dependency-block", (*_HOLD, Step.REFUSE), _OF_CALLS, "reset", is_about_callers=True
+    ),
+    Stage.GONE: Procedure(Hits.DEPENDENCY, "pod-cut-off", _RECOVER, _OF_PODS, "deleted", replaces_pods=True),
+    Stage.CRASH: Procedure(Hits.ITSELF, "container-kill", _KILL, _OF_PODS, restarts_container=True),
+    Stage.LOST_RESPONSES: Procedure(
+        Hits.CALL,
+        "dependency-response-loss",
+        (Step.DOUBLE_REQUESTS, Step.INJECT, Step.PAUSE, Step.BURST, Step.HOLD, Step.AWAIT_RESPONSES),
+        (*_OF_CALLS, Invariant.BOUNDED_WAITING),
+        is_about_callers=True,
+        hold_s=LOSS_S,
+    ),
+    Stage.PROCESS: Procedure(Hits.ITSELF, "process-kill", _KILL, _OF_PODS, restarts_container=True),
+    Stage.DNS: Procedure(Hits.ITSELF, "dns-failure", _HOLD, _OF_PODS, takes_away=DNS, hold_s=DNS_HOLD_S),
+    Stage.AWAY_AT_START: Procedure(
+        Hits.DEPENDENCY,
+        "pod-kill",  # of the caller
+        (Step.INJECT_WITHOUT_DEPENDENCY, Step.AWAIT_RECOVERY),
+        [Invariant.RECOVERY],
+        "delete",
+        is_about_callers=True,
+    ),
+    Stage.SLOW: Procedure(Hits.CALL, "dependency-delay", _HOLD_UNDER_LOAD, _OF_CALLS, is_about_callers=True),
+    Scenario.NODE: Procedure(Hits.NODES, "node-power-cut", _RECOVER, _OF_NODES),
+    Scenario.ZONE: Procedure(Hits.NODES, "zone-outage", _RECOVER, _OF_NODES),
+    Scenario.CONTROL_PLANE: Procedure(Hits.NODES, "master-power-cut", _RECOVER, _OF_NODES),
+    Scenario.DRAIN: Procedure(Hits.NODES, "node-drain", _MAINTAIN, _OF_NODES, is_planned=True),
+    Stage.RESTARTED: Procedure(
+        Hits.DEPENDENCY,
+        "container-kill",
+        _RECOVER,
+        [Invariant.RECOVERY],  # a stand-in may lose work that the real system would keep
+        restarts_container=True,
+        is_about_callers=True,
+    ),
 }
+"""The faults in the order of a plan. The simplest fault that shows a weakness makes its test.
+
+A silence precedes the other faults on a dependency, because it shows which requests need that. Faults on nodes come
+late: the first packs the pods onto the other nodes, so that each later one tests more of them.
+"""

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.plan import Omission, Stage, Subject, Untested
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.chaos.prove.model import Application, Clients, hits_nodes
+from evenkeel.chaos.prove.scene import suspects
 from evenkeel.chaos.prove.trial import MIN_CALLS, Trial
 
 NO_CLIENT = "nothing would measure the fault, because no request to it succeeds"
@@ -53,7 +54,7 @@ def tested_by(application: Application, trial: Trial, subject: Subject) -> Itera
     if trial.fault.hits_nodes or subject.stage is Stage.AWAY_AT_START:
         return
     for requests in real:
-        has_one_cause = application.suspects(trial.fault, requests.service) == {trial.fault.target_of(subject)}
+        has_one_cause = suspects(application, trial.fault, requests) == {trial.fault.target_of(subject)}
         if has_one_cause and len(trial.failures(requests)) >= MIN_CALLS:
             yield from ((name, f"through {requests.name}") for name in (subject.service, subject.dependency) if name)
 

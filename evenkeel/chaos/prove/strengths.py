@@ -3,22 +3,24 @@
 from __future__ import annotations
 
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery, Response
-from evenkeel.chaos.prove import causes
-from evenkeel.chaos.prove.model import Application, Call
-from evenkeel.chaos.prove.trial import Trial
+from evenkeel.chaos.prove import needs
+from evenkeel.chaos.prove.scene import Scene, summary, suspects
 
 
-def measure(application: Application, trial: Trial, call: Call) -> DependencyOutcome | None:
+def measure(scene: Scene) -> DependencyOutcome | None:
     """Return whether the caller needs its dependency. Only the user's own requests can show that it does not."""
+    trial, call = scene.trial, scene.application.call(scene.subject)
     defined = [each for each in trial.of([call.caller]) if each.is_defined]
     recovers = Recovery.NO if call.caller in trial.restarted else Recovery.UNKNOWN
-    sent = [(each, each.started_between(trial.in_place, trial.lifted)) for each in (*defined, *trial.of([""]))]
-    hanging = causes.hanging(trial, call.caller)
-    if requests := hanging or causes.needing(trial, call.caller):
-        if requests.is_users and len(trial.fault.targets) > 1:
+    unowned = (requests for requests in trial.of([""]) if not requests.is_users)
+    clients = (*defined, *scene.own_clients, *unowned)
+    sent = [(each, each.started_between(trial.in_place, trial.lifted)) for each in clients]
+    hanging = needs.hanging(trial, call.caller)
+    if requests := hanging or needs.needing(scene):
+        if requests.is_users and len(suspects(scene.application, trial.fault, requests)) > 1:
             return None
         response = Response.HANGS if hanging else Response.FAILS
-        evidence = causes.summary(requests, trial.failures(requests), trial.calls(requests))
+        evidence = summary(trial, requests)
         recovers = recovers if call.caller in trial.failing else Recovery.YES
     elif defined and all(calls and all(each.ok for each in calls) for _, calls in sent):
         if trial.new_pods(call.caller):
@@ -26,7 +28,7 @@ def measure(application: Application, trial: Trial, call: Call) -> DependencyOut
         response, evidence = Response.UNAFFECTED, f"all {sum(len(calls) for _, calls in sent)} requests succeeded"
     else:
         return None
-    service = application.services[call.caller]
+    service = scene.application.services[call.caller]
     return DependencyOutcome(
         caller=service.row.workloads[0],
         dependency=call.reference,

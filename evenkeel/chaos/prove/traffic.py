@@ -6,7 +6,7 @@ import copy
 import dataclasses
 import time
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from math import inf
 
@@ -18,6 +18,7 @@ from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.addresses.process import forwarder
+from evenkeel.chaos.clients.functions.burst import Burst
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement, require_address
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import network_policy, placements, routes, served, service_requests, startup
@@ -34,11 +35,13 @@ from evenkeel.chaos.history.follower import Follower
 from evenkeel.chaos.history.pod_lives import PodLife, PodLives
 from evenkeel.chaos.prove.model import Application, Clients
 from evenkeel.chaos.prove.trial import Requests
-from evenkeel.kube.rest import Rest
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.rest import Rest, resource_path
 
 POLL_S = 0.5
 MAX_LAG_S = 5.0  # a probe pod whose log is older is replaced
 SAMPLE_TIMEOUT_S = 30.0
+RECHECK_PATIENCE_S = 8.0
 DNS = replace(routes.DNS_TARGET, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
 
 
@@ -54,10 +57,13 @@ class Traffic:
         probed = [service.app for service in self._services.values() if service.app.service]
         self.context = ExperimentContext(cluster, Rest.for_cluster(cluster), probed)
         self.ignored: set[str] = set()  # the services that somebody else has broken during the run
+        self.given_up: set[str] = set()  # the journeys that stay broken, so that nobody waits for them
         self.targets: Sequence[Target] = ()
         self.clients = self._expected_clients(application)
         self.responses: dict[str, ServiceResult] = {}  # by service, before any fault
         self._journeys = [Journey(reference) for reference in self._profile.journeys]
+        self._overlapping: list[Journey] = []
+        self._services_by_port: dict[int, str] = {}
         self._locust: UserTraffic | None = None
         self._stack = ExitStack()
         self._sending = self._stack.enter_context(ExitStack())
@@ -99,6 +105,7 @@ class Traffic:
         relay.connect_policy(self._settings)
         if on_kind.applies(self._settings.cluster, self._settings.environment):
             self._require_addresses()
+        self._services_by_port = self._entry_ports() if self._journeys else {}
         for journey in self._journeys:
             self._stack.callback(journey.stop)
             journey.start()
@@ -115,6 +122,20 @@ class Traffic:
         self._warn_if_blocked([*choice.rejected, *sent])
         # What has never succeeded would look like the damage of the first fault.
         self.targets = [request.target for request in sent if request.has_succeeded]
+
+    def _entry_ports(self) -> dict[int, str]:
+        """Return the service behind each port by which this machine can reach one: an address, or a node port."""
+        paths = {resource_path("services", app.namespace) for app in self.context.applications}
+        services = [service for path in paths for service in self.context.rest.items(path, Service)]
+        ports = {port.node_port: "/".join(service.key) for service in services for port in service.tcp_ports()}
+        ports |= {port: name.partition(":")[0] for name, port in forwarder.log().configured.ports.items()}
+        return {port: self._rows[name] for port, name in ports.items() if name in self._rows}
+
+    def entries(self, name: str) -> frozenset[str]:
+        """Return the services to which a journey connects. It is empty if a connection has led to an unknown place."""
+        ports = {port for journey in self._journeys if journey.name == name for port in tuple(journey.ports)}
+        is_known = ports <= self._services_by_port.keys()
+        return frozenset(self._services_by_port[port] for port in ports if is_known)
 
     def _require_addresses(self) -> None:
         """Try each of the user's clients alone. One that calls a real system would pass every fault on kind."""
@@ -140,7 +161,11 @@ class Traffic:
                 self.responses[name] = served.judge(name, own, allowed)
         serving = frozenset(name for name, result in self.responses.items() if result.evidence is Evidence.TESTED)
         self.clients = dataclasses.replace(
-            self.clients, measured=frozenset(measured), serving=serving, failed_probes=failed_probes
+            self.clients,
+            measured=frozenset(measured),
+            serving=serving,
+            failed_probes=failed_probes,
+            journeys=[self.entries(journey.name) for journey in self._journeys],
         )
 
     def _warn_if_blocked(self, sent: Sequence[Sent]) -> None:
@@ -192,6 +217,33 @@ class Traffic:
         with service_requests.sending(self.context, real):
             yield
 
+    def try_bursts(self) -> None:
+        """Find the journeys whose calls may overlap: without a fault, that fails none of them, and no request."""
+        candidates = [journey for journey in self._journeys if journey.can_overlap]
+        if not candidates:
+            return
+        progress.report("trying whether the calls of the journeys may overlap")
+        started = time.monotonic()
+        errors = {journey.name: burst.errors() for journey, burst in [(one, one.burst()) for one in candidates]}
+        failed = [
+            requests
+            for requests in self.requests()
+            if not all(call.ok for call in requests.started_between(started, inf))
+        ]
+        was_too_much = any(requests.service and requests.target in self.targets for requests in failed)
+        for journey in candidates:
+            work = journey.settle(time.monotonic(), since=started)
+            has_failed = errors[journey.name] or journey.name in {requests.name for requests in failed}
+            if not (was_too_much or has_failed or work.lost or work.problem):
+                self._overlapping.append(journey)
+            else:
+                journey.forget(time.monotonic())
+
+    def start_bursts(self, is_wanted: Callable[[frozenset[str]], bool]) -> dict[str, Burst]:
+        """Begin a burst of each journey that may have one, and whose `entries` are wanted. Return them by name."""
+        working = (journey for journey in self._overlapping if journey.name not in self.given_up)
+        return {journey.name: journey.burst() for journey in working if is_wanted(self.entries(journey.name))}
+
     @contextmanager
     def with_locust(self) -> Iterator[None]:
         """Run the user's locustfile, if there is one, during a `with` statement. Raises `LocustfileError`."""
@@ -210,7 +262,15 @@ class Traffic:
             Requests(each.target.name, each.history, self._rows.get(each.target.service, ""), each.target)
             for each in (self._sender.series() if self._sender else ())
         ]
-        found += [Requests(each.name, each.history(self._started), journey=each.reference) for each in self._journeys]
+        found += [
+            Requests(
+                journey.name,
+                journey.history(self._started),
+                journey=journey.reference,
+                entries=self.entries(journey.name),
+            )
+            for journey in self._journeys
+        ]
         if self._locust is not None:
             history = self._locust.history(self._started)
             found += [Requests(name, replace(history, calls=calls)) for name, calls in by_name(history.calls).items()]
@@ -238,10 +298,23 @@ class Traffic:
         The empty name stands for the clients that have no service.
         """
         for _ in attempts(timeout_s, POLL_S):
-            watched = [each for each in self.requests() if each.service in services]
-            is_steady = all(each.is_steady and each.history.is_complete(since) for each in watched)
-            if is_steady and self.unready().isdisjoint(services):
+            if self.is_steady(services, since=since):
                 return
+
+    def is_steady(self, services: Collection[str], *, since: float) -> bool:
+        """Return whether `wait_until_steady` would return at once."""
+        watched = self._awaited(services)
+        are_answered = all(requests.is_steady and requests.history.is_complete(since) for requests in watched)
+        return are_answered and self.unready().isdisjoint(services)
+
+    def wait_until_certain(self, services: Collection[str], timeout_s: float) -> None:
+        """Wait until each client of these services is steady or failing. One bad replica can hide for a while."""
+        for _ in attempts(timeout_s, POLL_S):
+            if all(requests.is_steady or requests.is_failing for requests in self._awaited(services)):
+                return
+
+    def _awaited(self, services: Collection[str]) -> list[Requests]:
+        return [client for client in self.requests() if client.service in services and client.name not in self.given_up]
 
     def failing(self) -> set[str]:
         """Return the services whose requests keep failing, or that have an unready pod."""
@@ -259,6 +332,10 @@ class Traffic:
     def settle(self, until: float, skipped: Collection[str]) -> dict[str, Settlement]:
         """Check the work that each journey had accepted by that time, and since `forget_work`."""
         return {each.name: each.settle(until) for each in self._journeys if each.name not in skipped}
+
+    def settle_again(self, names: Collection[str], until: float) -> dict[str, Settlement]:
+        """Check the work of the named journeys once more after a restart. It has had its time, so this waits less."""
+        return {each.name: each.settle(until, RECHECK_PATIENCE_S) for each in self._journeys if each.name in names}
 
     def require_done_work(self) -> None:
         """Raise `JourneyError` if a journey's checks fail without any fault, since each fault would be blamed."""

@@ -1,10 +1,16 @@
-"""All that was recorded around one fault. Causes are pure functions of it. Times are on the monotonic clock."""
+"""All that was recorded around one fault. Invariants and causes are pure functions of it.
+
+Times are on the monotonic clock.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from http import HTTPStatus
 from math import inf
+
+from msgspec import structs
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Subject, Weakness
@@ -20,6 +26,11 @@ from evenkeel.chaos.prove.model import PlannedFault
 STEADY_S = 3.0  # for which requests must succeed
 MIN_CALLS = 3  # fewer show nothing that lasts
 NOISE_FACTOR = 3  # by which failures must exceed those that a client has without any fault
+RATE_FAILURES = 8  # the latest, from which the share of failing calls is estimated
+MIN_FAILURE_RATE = 0.15  # as with one bad replica of six; a lower rate would need a long wait
+MAX_LUCK = 0.001
+MOST = 0.8
+REJECTIONS = (Outcome.STATUS, Outcome.CONTENT)  # a pod has responded, but not as it should
 
 
 @dataclass(frozen=True)
@@ -31,6 +42,7 @@ class Requests:
     service: str = ""  # its row in the failure matrix; a journey or a locustfile may reach any
     target: Target | None = None
     journey: str = ""  # PATH::NAME
+    entries: frozenset[str] = frozenset()  # the services to which a journey connects; empty if that is not known
 
     @property
     def is_users(self) -> bool:
@@ -65,6 +77,12 @@ class Requests:
         """Return the calls that began in that period."""
         return [call for call in self.history.calls if start <= call.start <= end]
 
+    def until(self, end: float) -> Requests:
+        """Return the calls as they were known at that time."""
+        calls = [call for call in self.history.calls if call.end <= end]
+        in_flight = [call.start for call in self.history.calls if call.start <= end < call.end]
+        return replace(self, history=structs.replace(self.history, calls=calls, end=end, in_flight=in_flight))
+
     def _latest(self, seconds: float) -> list[Call]:
         calls = sorted(self.history.calls, key=lambda call: call.end)
         recent = [call for call in calls if call.end > self.history.end - seconds]
@@ -72,7 +90,22 @@ class Requests:
 
     @property
     def is_steady(self) -> bool:
-        """Whether the latest calls have succeeded, and none is overdue."""
+        """Whether the latest calls have succeeded, and so many that they can't all have missed a bad replica."""
+        return self._has_just_succeeded and not self._may_be_lucky
+
+    @property
+    def _may_be_lucky(self) -> bool:
+        """Whether the latest successes in a row are likely even if calls still fail as often as they last did."""
+        calls = self.history.calls
+        failed = [number for number, call in enumerate(calls) if not call.ok][-RATE_FAILURES:]
+        if len(failed) < RATE_FAILURES:
+            return False
+        failure_rate = (len(failed) - 1) / (failed[-1] - failed[0])
+        successes = len(calls) - 1 - failed[-1]
+        return failure_rate >= MIN_FAILURE_RATE and (1 - failure_rate) ** successes > MAX_LUCK
+
+    @property
+    def _has_just_succeeded(self) -> bool:
         history, latest = self.history, self._latest(STEADY_S)
         timeout_s = service_requests.HANG_S if self.target is None else self.target.timeout_s
         is_overdue = any(start < history.end - timeout_s for start in history.in_flight)
@@ -83,12 +116,23 @@ class Requests:
     @property
     def is_failing(self) -> bool:
         """Whether several of the latest calls have failed, and no steady period has followed."""
-        return not self.is_steady and sum(not call.ok for call in self._latest(2 * STEADY_S)) >= MIN_CALLS
+        return not self._has_just_succeeded and sum(not call.ok for call in self._latest(2 * STEADY_S)) >= MIN_CALLS
 
     @property
     def has_gone_down(self) -> bool:
         """Whether all of the latest calls have failed, and an earlier one has not."""
         return any(call.ok for call in self.history.calls) and not any(call.ok for call in self._latest(STEADY_S))
+
+
+def is_server_error(call: Call) -> bool:
+    """Return whether a probe got a status of 500 or more."""
+    return isinstance(call, Sample) and call.status >= HTTPStatus.INTERNAL_SERVER_ERROR
+
+
+def mostly(answers: Iterable[bool]) -> bool:
+    """Return whether at least the share `MOST` of the answers is true."""
+    given = list(answers)
+    return sum(given) >= MOST * len(given)
 
 
 def outcome(call: Call) -> Outcome:
@@ -103,6 +147,7 @@ class Trial:
     fault: PlannedFault
     injected: float
     in_place: float  # the injection had ended
+    held: float = -inf  # the last of its steps had ended
     lifted: float  # its rollback began
     healthy: float  # the pods were Ready again, or nobody waited for that any longer
     ended: float
@@ -115,9 +160,11 @@ class Trial:
     cured_by: Mapping[str, str] = field(default_factory=dict)  # for the others, the service whose restart helped
     work: Mapping[str, Settlement] = field(default_factory=dict)  # by the name of a journey
     resumed: Mapping[str, str] = field(default_factory=dict)  # by broken journey, the service whose restart cured it
+    corrected_by: Mapping[str, str] = field(default_factory=dict)  # by journey, whose restart made its checks hold
     liveness_kills: Mapping[str, int] = field(default_factory=dict)  # by the UID of a pod
     unused: Collection[str] = ()  # the targets of a fault on calls that had no packet
-    incurable: Collection[str] = ()  # the services that still failed after their restart, and all further repairs
+    incurable: Collection[str] = ()  # the services and journeys that still failed after all repairs
+    bursts: Collection[str] = ()  # the journeys whose calls overlapped
     output: Mapping[str, Sequence[str]] = field(default_factory=dict)  # the new Events and log lines, by service
     cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine
 
@@ -132,6 +179,10 @@ class Trial:
     def new_pods(self, service: str) -> list[PodLife]:
         """Return the pods of a service that were created after the injection."""
         return [pod for pod in self.pods_of(service) if pod.created > self.injected]
+
+    def since_injection(self, times: Iterable[float]) -> list[float]:
+        """Return the seconds from the injection to each of these times that is within the trial, in order."""
+        return sorted(at - self.injected for at in times if self.injected <= at <= self.ended)
 
     def start_times(self) -> dict[str, float]:
         """Return the seconds that the slowest new pod of each target took to become Ready, if nothing held it up."""
@@ -181,6 +232,8 @@ class Sighting:
     is_advice: bool = False  # it is a design choice, which has harmed no request beyond the fault itself
     is_faint: bool = False  # so few failed that its repetition needs a longer baseline
     rivals: frozenset[str] = frozenset()  # the other targets of the same fault that may be to blame
+    journeys: Sequence[str] = ()  # PATH::NAME of those that may need the fault's target
+    bursts: Sequence[str] = ()  # those of them whose calls overlapped
     is_predicted: bool = False  # the estimate says the same, which takes the place of a repetition
     is_repeated: bool = False  # the rollback of its rollout has shown it again
     watch_s: float = 0.0  # how long after the cluster's recovery it showed, if later than usual

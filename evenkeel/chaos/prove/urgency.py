@@ -6,24 +6,12 @@ from collections.abc import Iterable, Mapping
 from enum import IntEnum, auto
 
 from evenkeel.base.result.base_types import Verdict
-from evenkeel.base.result.matrix import Effect, Scenario
+from evenkeel.base.result.matrix import Effect
 from evenkeel.base.result.plan import Stage, Subject, Tested
-from evenkeel.chaos.prove.model import Application, hits_nodes
+from evenkeel.chaos.prove.model import Application, Kind, hits_nodes
+from evenkeel.chaos.prove.scenarios import JUDGED_BY_SILENCE, PROCEDURES
 
-ORDER = (
-    Scenario.ROLLOUT,
-    Scenario.POD,
-    Stage.SILENT,
-    Stage.GONE,
-    Stage.CRASH,
-    Stage.DNS,
-    Stage.AWAY_AT_START,
-    Stage.SLOW,
-)
-"""The simplest fault that shows a weakness makes its test. A start is judged by what a silence has shown.
-
-Faults on nodes come last: the first packs the pods onto the other nodes, so that each later one tests more of them.
-"""
+ORDER: list[Kind] = [kind for kind in PROCEDURES if not hits_nodes(kind) and kind is not Stage.RESTARTED]
 
 
 class Tier(IntEnum):
@@ -44,10 +32,11 @@ def current_results(application: Application, results: Iterable[Tested]) -> dict
 def urgency(application: Application, subject: Subject, results: Mapping[Subject, Tested]) -> tuple[Tier, str, int]:
     """Return a key that sorts the most urgent subject first. `results` is that of `current_results`."""
     key = _own_urgency(application, subject, results)
-    if subject.stage is Stage.SILENT and subject.dependency in application.services:  # a start is judged by it
-        tier, at, _ = _own_urgency(application, application.call(subject).subject(Stage.AWAY_AT_START), results)
-        return min(key, (tier, at, key[2]))
-    return key
+    if subject.stage is not Stage.SILENT:
+        return key
+    stages = [*JUDGED_BY_SILENCE, *([Stage.AWAY_AT_START] if subject.dependency in application.services else [])]
+    later = (_own_urgency(application, application.call(subject).subject(stage), results) for stage in stages)
+    return min(key, *((tier, at, key[2]) for tier, at, _ in later))
 
 
 def _own_urgency(

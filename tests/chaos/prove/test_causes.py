@@ -13,7 +13,7 @@ from evenkeel.base.result.matrix import Scenario, Strength
 from evenkeel.base.result.plan import Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.chaos.clients.prober.sample import Outcome
-from evenkeel.chaos.prove import causes, control_group
+from evenkeel.chaos.prove.diagnosis import diagnose
 from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
 from evenkeel.chaos.prove.survey import find_calls
 from evenkeel.chaos.prove.trial import Requests
@@ -41,7 +41,7 @@ REPLACED = [new_pod(WEB, 5), old_pod(WEB, deleted=5.1, exited=8)]
 
 def found(planned: PlannedFault, *sent: Requests, shop: Application = SHOP, **fields: Any) -> set[tuple[str, ...]]:
     recorded = trial(planned, *sent, **fields)
-    sightings = [*causes.diagnose(recorded, shop), *control_group.bystanders(recorded, shop)]
+    sightings = diagnose(recorded, shop)
     return {tuple(filter(None, each.weakness.key)) for each in sightings}
 
 
@@ -148,12 +148,18 @@ def test_services_that_call_each_other_do_not_excuse_each_other() -> None:
 
 
 def test_new_requests_that_hang_in_a_silence_show_a_missing_timeout() -> None:
-    assert found(SILENT, requests(WEB, hanging(0, 10)), pods=[old_pod(WEB)]) == {(Kind.MISSING_TIMEOUT, WEB, DB)}
+    assert found(SILENT, requests(WEB, hanging(0, 10), Failing(10, 20)), pods=[old_pod(WEB)]) == {
+        (Kind.MISSING_TIMEOUT, WEB, DB)
+    }
 
 
 @pytest.mark.parametrize(
     "periods",
-    [[hanging(-0.5, 1), Failing(1, 20)], [Failing(1, 20, duration_s=5)], [Failing(1, 6), hanging(6, 10)]],
+    [
+        [hanging(-0.5, 1), Failing(1, 20)],
+        [Failing(1, 20, duration_s=5)],
+        [Failing(1, 6), hanging(6, 10), Failing(10, 20)],
+    ],
     ids=["only those in flight hang", "they fail after a timeout", "later ones wait in a queue"],
 )
 def test_a_call_that_gives_up_has_a_timeout(periods: list[Failing]) -> None:

@@ -292,7 +292,6 @@ def with_history(sent: Requests, **fields: Any) -> Requests:
         pytest.param(shows(requests(WEB), with_history(journey(), problem="it crashed")), id="a journey crashed"),
         pytest.param(shows(requests(WEB), journey(), work={"buy": Settlement(9, 0, "hung")}), id="its checks hung"),
         pytest.param(shows(requests(WEB), journey(), resumed={"buy": WEB}), id="its work needed a restart"),
-        pytest.param(shows(requests(WEB), journey(Failing(1))), id="only a journey never recovered"),
         pytest.param(shows(requests(WEB), unsteady={WEB}), id="a client failed before"),
         pytest.param(lambda _: None, id="the fault ended early"),
     ],
@@ -300,6 +299,11 @@ def with_history(sent: Requests, **fields: Any) -> Requests:
 def test_a_gap_in_the_measurement_is_no_pass(record: Callable[[PlannedFault], Trial | None]) -> None:
     run = Rehearsal(application(service(WEB, cell(Scenario.POD))), Scenario.POD).run(record)
     assert ([each.omission for each in run.untested], run.exit_code) == ([Omission.NOT_MEASURED], 5)
+
+
+def test_a_journey_that_never_recovers_is_a_weakness_although_all_probes_succeed() -> None:
+    run = Rehearsal(application(service(WEB, cell(Scenario.POD))), Scenario.POD)
+    assert kinds(run.run(shows(requests(WEB), journey(Failing(1))))) == ([WeaknessKind.NO_RECOVERY], [])
 
 
 def test_a_gap_in_a_drain_is_no_pass() -> None:
@@ -411,7 +415,7 @@ def test_a_pass_says_what_it_does_not_mean(
     stage: Stage, probe_s: float, failing: list[Failing], caveats: set[Caveat]
 ) -> None:
     shop = application(service(WEB, probes_s=frozenset([probe_s])), service(DB), calls=f"{WEB}>{DB}")
-    run = Rehearsal(shop, stage).run(shows(requests(WEB, *failing)))
+    run = Rehearsal(shop, Stage.SILENT, stage).run(shows(requests(WEB, *failing)))
     assert run.findings.caveats == {(each, WEB) for each in caveats}
 
 

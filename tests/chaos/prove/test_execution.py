@@ -16,13 +16,14 @@ from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.prove import execution, health
-from evenkeel.chaos.prove.execution import Executor
+from evenkeel.chaos.prove.diagnosis import diagnose
+from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
 from evenkeel.chaos.prove.late_damage import LateDamage
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import Requests, Trial
 from tests.chaos.prove.applications import application, service
-from tests.chaos.prove.trials import END, START, Failing, fault, old_pod, requests, trial
+from tests.chaos.prove.trials import END, START, Failing, fault, journey, old_pod, requests, trial
 
 WEB, API, DB = "shop/web", "shop/api", "shop/db"
 SHOP = application(*map(service, (WEB, API, DB)), calls=f"{WEB}>{DB}")
@@ -43,6 +44,8 @@ def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, 
     traffic = MagicMock(requests=lambda: sent, failing=lambda: set(failing), pods=list, noise={})
     traffic.settle.return_value = {}
     traffic.stalled.return_value = set()
+    traffic.settle_again = lambda *_: traffic.settle.return_value
+    traffic.entries.return_value = frozenset()
     return Executor(traffic, Repairer(SETTINGS, traffic, rolled_out=SHOP.services)), traffic
 
 
@@ -110,7 +113,7 @@ def test_a_caller_whose_container_restarted_gets_the_time_to_start(restarts: lis
 
 @pytest.mark.parametrize(
     ("cure", "names", "resumed"),
-    [("", [], {}), ("web", ["web"], {"buy": WEB}), ("nothing", ["web"], {})],
+    [("", ["web"], {}), ("web", ["web"], {"buy": WEB}), ("nothing", ["web"], {})],
     ids=["new work is done", "a caller is stuck", "no restart helps"],
 )
 def test_work_that_stays_undone_is_cured_or_given_up_so_that_no_later_fault_is_blamed(
@@ -125,10 +128,49 @@ def test_work_that_stays_undone_is_cured_or_given_up_so_that_no_later_fault_is_b
     assert running.repairer.stalled == ({"buy"} if cure == "nothing" else set())
 
 
+def test_work_that_is_right_again_after_the_restart_of_a_caller_is_blamed_on_that(restarted: list[str]) -> None:
+    running, traffic = executor(requests(WEB), journey())
+    traffic.settle.return_value = {"buy": Settlement(19, 4, "")}
+    traffic.settle_again = lambda *_: {"buy": Settlement(19, 0, "")}
+    recorded = after_kill(running)
+    assert recorded is not None
+    assert (restarted, [seen.weakness.service for seen in diagnose(recorded, SHOP)]) == (["web"], [WEB])
+
+
+def test_a_journey_is_not_incurable_before_every_restart_was_tried() -> None:
+    running, traffic = executor(requests(WEB), journey(Failing(1)))
+    running.repairer.rolled_out, traffic.failing_journeys = (), lambda names, timeout_s: names
+    recorded = after_kill(running)
+    assert recorded is not None
+    assert recorded.incurable == []
+
+
+def test_work_that_the_search_for_a_journeys_cure_may_have_lost_blames_nobody(restarted: list[str]) -> None:
+    running, traffic = executor(requests(WEB), journey(Failing(1)))
+    traffic.failing_journeys = lambda names, timeout_s: set() if restarted else names
+    traffic.settle.return_value = {"buy": Settlement(19, 4, "")}
+    recorded = after_kill(running)
+    assert recorded is not None
+    assert (recorded.resumed, recorded.work["buy"].lost) == ({"buy": WEB}, 0)
+
+
+@pytest.mark.usefixtures("restarted")
+def test_the_services_of_a_journey_that_nothing_cures_get_no_further_fault() -> None:
+    broken = replace(journey(Failing(1)), entries=frozenset({WEB}))
+    running, traffic = executor(requests(WEB), broken)
+    traffic.given_up, traffic.failing_journeys = set(), lambda names, timeout_s: names
+    recorded = after_kill(running)
+    assert recorded is not None
+    assert (recorded.incurable, traffic.given_up) == (["buy"], {"buy"})
+    with pytest.raises(UnmeasuredError) as error:
+        running.run(SHOP, KILL, SETTINGS)
+    assert {subject.service for subject in error.value.subjects} == {WEB, DB}
+
+
 def test_a_journey_whose_check_fails_without_any_fault_is_refused() -> None:
-    journey = MagicMock(settle=lambda _: Settlement(19, 19, ""))
+    losing = MagicMock(settle=lambda _: Settlement(19, 19, ""))
     with pytest.raises(JourneyError):
-        Traffic.require_done_work(MagicMock(_journeys=[journey]))
+        Traffic.require_done_work(MagicMock(_journeys=[losing]))
 
 
 def test_nothing_is_restarted_or_judged_after_an_interrupt(restarted: list[str]) -> None:

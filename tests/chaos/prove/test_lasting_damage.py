@@ -14,8 +14,8 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import ADVICE, Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
 from evenkeel.chaos.history import pod_output
-from evenkeel.chaos.prove.causes import DNS
 from evenkeel.chaos.prove.model import PlannedFault
+from evenkeel.chaos.prove.scenarios import DNS
 from evenkeel.chaos.prove.trial import Requests, Trial
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import Failing, Rehearsal, hanging, journey, new_pod, old_pod, requests, trial

@@ -69,7 +69,10 @@ def test_every_workload_is_disrupted_itself_and_not_with_its_dependency(scenario
 
 def test_a_dependency_goes_through_every_stage_unless_it_is_outside_the_namespace() -> None:
     made = plan(application(service("web"), service("db"), calls="web>db web>other/db"), *Stage)
-    assert [targets(made, stage) for stage in Stage] == [["web=db", "web=other/db"]] * 2 + [["db"]] * 2 + [[]] * 3
+    assert {stage: targets(made, stage) for stage in Stage if targets(made, stage)} == {
+        **{stage: ["web=db", "web=other/db"] for stage in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES)},
+        **{stage: ["db"] for stage in (Stage.GONE, Stage.AWAY_AT_START)},
+    }
     assert {each.omission for each in made.untested} == {Omission.UNSUPPORTED}
 
 

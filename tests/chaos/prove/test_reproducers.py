@@ -16,7 +16,8 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.prove import causes, reproducers
+from evenkeel.chaos.prove import reproducers
+from evenkeel.chaos.prove.diagnosis import diagnose
 from evenkeel.chaos.prove.model import Kind
 from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits
 from evenkeel.chaos.prove.trial import Requests, Sighting
@@ -103,7 +104,7 @@ def test_a_rollout_in_which_few_requests_fail_is_tried_several_times(is_faint: b
 
 def test_a_silence_lasts_well_beyond_the_time_that_it_took_to_harm_a_pod() -> None:
     silence = trial(fault(Stage.SILENT, f"{WEB}>{DB}"), PAGE, pods=[old_pod(WEB, unready=[24])])
-    [sighting] = causes.diagnose(silence, SHOP)
+    [sighting] = diagnose(silence, SHOP)
     assert "time.sleep(36)" in reproducers.source(SHOP, sighting, Settings())
 
 

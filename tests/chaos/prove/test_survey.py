@@ -28,7 +28,10 @@ def test_a_daemon_set_without_a_service_is_rolled_out_and_loses_a_pod(namespace:
 
 @pytest.mark.parametrize(
     ("dependency", "stages"),
-    [(service("shop/db"), {Stage.SILENT, Stage.SLOW, Stage.GONE}), (worker("shop/db"), {Stage.GONE})],
+    [
+        (service("shop/db"), {Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES, Stage.GONE}),
+        (worker("shop/db"), {Stage.GONE}),
+    ],
     ids=["with a Service", "without"],
 )
 def test_a_call_to_single_pods_is_tested_as_far_as_it_can_be(dependency: Service, stages: set[Stage]) -> None:
@@ -39,6 +42,7 @@ def test_a_call_to_single_pods_is_tested_as_far_as_it_can_be(dependency: Service
     assert {each.subject.stage for each in made.untested} == set(Stage) - stages - {
         Stage.RESTARTED,
         Stage.CRASH,
+        Stage.PROCESS,
         Stage.DNS,
     }
 

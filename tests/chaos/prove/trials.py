@@ -54,20 +54,22 @@ def refused(start: float, end: float = inf) -> Failing:
     return Failing(start, end, Outcome.REFUSED, 0)
 
 
-def requests(service: str, *periods: Failing, stalls: Iterable[tuple[float, float]] = (), **fields: Any) -> Requests:
+def requests(
+    service: str, *periods: Failing, stalls: Iterable[tuple[float, float]] = (), end: int = END, **fields: Any
+) -> Requests:
     """Return `GET /` to a service. `fields` are those of its `Target`."""
     name = f"GET / to {service}" + "".join(f" ({manner})" for manner in ("reuse", "cookies") if fields.get(manner))
     defaults: dict[str, Any] = {"url": "http://10.0.0.1/", "probe": "GET /", "timeout_s": 2, "interval_s": 1 / RATE}
     target = Target(name=name, service=service, application=f"Deployment {service}", **defaults | fields)
     samples = []
-    for seq in range((END - START) * RATE):
+    for seq in range((end - START) * RATE):
         at = START + seq / RATE
         period = next((each for each in periods if each.start <= at < each.end), Failing(at, at, Outcome.OK, 200))
         samples.append(Sample.of(name, seq, at, at, at + period.duration_s, period.outcome, period.status))
     samples = [
         replace(each, error="late") if each.ok and each.duration_s > target.timeout_s else each for each in samples
     ]
-    return Requests(name, CallHistory(samples, START, END, stalls=list(stalls)), service, target)
+    return Requests(name, CallHistory(samples, START, end, stalls=list(stalls)), service, target)
 
 
 def health_checks(service: str, *periods: Failing) -> Requests:

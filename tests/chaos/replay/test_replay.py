@@ -18,7 +18,7 @@ from evenkeel.chaos.clients.outages import Outage
 from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.load import judge as load_judge
 from evenkeel.chaos.load.recording import CPU_WAIT
-from evenkeel.chaos.prove import causes, control_group
+from evenkeel.chaos.prove import advice, control_group
 from evenkeel.chaos.replay import replay
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Verdict
 from evenkeel.cli import report
@@ -85,7 +85,7 @@ def test_the_recordings_give_the_results_of_their_live_runs(name: str, tmp_path:
     ("name", "owner", "attribute", "broken"),
     [
         ("faults", Outage, "exceeds", lambda outage, limit_s: outage.proven_s >= limit_s),
-        ("dependency-broken", causes, "started_without", lambda *_: []),
+        ("dependency-broken", advice, "started_without", lambda *_: []),
         ("overloaded", control_group, "overload", lambda *_: ""),
     ],
 )

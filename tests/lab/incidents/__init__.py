@@ -29,7 +29,7 @@ IMAGE = packages.image(
     links={"/usr/bin/awk": "mawk"},
     prepare=packages.compile_python,
 )
-CAUSES = {  # `prove` still misses slow-store-drains-db-pool
+CAUSES = {
     "boot-migration-locks-table": ("failed-requests", "c23-web", ""),
     "failed-lookup-cached": ("no-recovery", "c25-web", "DNS"),
     "haproxy-hard-stop": ("cut-at-shutdown", "c06-web", ""),
@@ -43,6 +43,7 @@ CAUSES = {  # `prove` still misses slow-store-drains-db-pool
     "ready-before-warm-up": ("ready-too-early", "c08-web", ""),
     "redis-script-cache-lost": ("no-recovery", "c04-web", "c04-redis"),
     "signing-keys-not-refetched": ("no-recovery", "c27-web", "c27-issuer"),
+    "slow-store-drains-db-pool": ("not-isolated", "c29-web", "c29-archive"),
     "socket-left-after-kill": ("no-recovery", "c21-web", ""),
     "two-leaders-after-db-restart": ("work-lost", "c24-web", ""),
     "worker-loses-job": ("work-lost", "c13-worker", ""),

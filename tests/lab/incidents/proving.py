@@ -16,7 +16,8 @@ from tests.lab import incidents
 
 ADMINISTRATOR = ("--cluster=lab",)
 OPTIONS = ("--allow-disruption", "--accept-outage")
-TIMEOUT_S = 2400
+ON_PODS = "rollout,pod,dependency,crash,process,dns"
+TIMEOUT_S = 3900
 
 
 class Proof(NamedTuple):
@@ -37,8 +38,8 @@ class Proof(NamedTuple):
 def prove(
     directory: Path,
     cases: Collection[str],
-    scenarios: str = "dependency,pod,rollout",
-    time: str = "30m",
+    scenarios: str = ON_PODS,
+    time: str = "60m",
     account: Sequence[str] = ADMINISTRATOR,
 ) -> Proof:
     directory.mkdir()

@@ -19,7 +19,8 @@ from msgspec.structs import replace
 
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients.addresses.process import forwarder, measured
-from evenkeel.chaos.clients.functions import settling
+from evenkeel.chaos.clients.functions import connections, settling
+from evenkeel.chaos.clients.functions.burst import Burst
 from evenkeel.chaos.clients.functions.caller import Attempt, describe, name_of
 from evenkeel.chaos.clients.functions.pytest_process import PytestProcess
 from evenkeel.chaos.clients.functions.schedule import Schedule, error_of
@@ -46,8 +47,10 @@ class Journey:
     def __init__(self, source: str | Callable[[], object], *, rate: float = 2, timeout_s: float = 10) -> None:
         self.reference = source if isinstance(source, str) else ""
         self.name = _last_part(source) if isinstance(source, str) else name_of(source)
-        self.schedule = Schedule(self.name, lambda _: self._function(), rate, timeout_s, self._judge)
+        self.schedule = Schedule(self.name, lambda _: self._call(), rate, timeout_s, self._judge)
+        self.ports: set[int] = set()  # to which its calls were seen to connect
         self._source = source
+        self._bursts: list[Burst] = []
         self._function: Callable[[], object]
         self._pytest: PytestProcess | None = None
         self._lock = threading.Lock()
@@ -61,6 +64,16 @@ class Journey:
             self.stop()
             raise
         self.schedule.start()
+
+    @property
+    def can_overlap(self) -> bool:
+        """Whether it is a function. A test has one process, which makes one call at a time."""
+        return self._pytest is None
+
+    def burst(self) -> Burst:
+        """Begin further calls that overlap. Their checks count, but they are not in the history."""
+        self._bursts.append(Burst(self._call, self.schedule.timeout_s, self._judge))
+        return self._bursts[-1]
 
     def history(self, start: float) -> CallHistory:
         """Return the calls so far, for a journey whose warm-up ended at `start`."""
@@ -89,11 +102,17 @@ class Journey:
     def stop(self) -> None:
         """End the calls and any child process. `settle` still works, and a second call does nothing."""
         self.schedule.stop()
+        for burst in self._bursts:
+            burst.stop()
         if self._pytest is not None:
             try:
                 self.schedule.finish()  # or the end of the process would count as a failed call
             finally:
                 self._pytest.stop()
+
+    def _call(self) -> object:
+        connections.record_ports(self.ports)
+        return self._function()
 
     def _load(self) -> Callable[[], object]:
         path, name = _file_of(self.reference), self.reference.partition("::")[2]

@@ -8,6 +8,7 @@ import socket
 import time
 from collections.abc import Callable, Sequence
 from contextlib import closing
+from functools import partial
 from typing import NamedTuple
 
 from evenkeel.base.timing.waiting import map_in_threads
@@ -20,6 +21,8 @@ Check = Callable[[], object]
 THREADS = 16
 POLL_S = 0.5
 MAX_PATIENCES = 4
+REPEATS = 5  # in a row, for a check that has failed before
+REPEATS_AFTER_RELAPSE = 25
 RELAY_FAILED = "the relay to the Service was interrupted"
 _NO_ROUTE = (errno.EHOSTUNREACH, errno.EHOSTDOWN, errno.ENETUNREACH, errno.ENETDOWN)
 
@@ -36,6 +39,7 @@ class Settlement(NamedTuple):
 class _Answer(NamedTuple):
     holds: bool
     failure: str = ""
+    has_relapsed: bool = False  # it has failed after it had held
 
 
 def settle(checks: Sequence[Check], timeout_s: float, patience_s: float, since: float = math.inf) -> Settlement:
@@ -48,10 +52,14 @@ def settle(checks: Sequence[Check], timeout_s: float, patience_s: float, since: 
     pending = list(range(len(checks)))
     answers: dict[int, _Answer] = {}  # the latest of each check
     silence = "there was no time to call it"
+
+    def ask(index: int) -> _Answer | str:
+        return _confirmed(partial(_evaluate, checks[index], timeout_s, deadline, since), answers.get(index))
+
     while True:
         # The last round begins after the patience has run out, so that no loss rests on an old answer.
         is_last = time.monotonic() - progressed >= patience_s
-        outcomes = map_in_threads(lambda index: _evaluate(checks[index], timeout_s, deadline, since), pending, THREADS)
+        outcomes = map_in_threads(ask, pending, THREADS)
         for index, outcome in zip(pending, outcomes, strict=True):
             if isinstance(outcome, _Answer):
                 answers[index] = outcome
@@ -72,6 +80,19 @@ def settle(checks: Sequence[Check], timeout_s: float, patience_s: float, since: 
         problem = f"{len(pending)} of {len(checks)} checks did not hold yet, but the backlog was still draining"
     failure = next((answers[index].failure for index in pending if index in answers), "")
     return Settlement(len(checks), lost, problem, failure)
+
+
+def _confirmed(evaluate: Callable[[], _Answer | str], earlier: _Answer | None) -> _Answer | str:
+    """Return the next answer of a check. One that has failed must hold several times, because replicas may differ."""
+    if earlier is None:
+        return evaluate()
+    for number in range(REPEATS_AFTER_RELAPSE if earlier.has_relapsed else REPEATS):
+        answer = evaluate()
+        if isinstance(answer, str):
+            return answer
+        if not answer.holds:
+            return answer._replace(has_relapsed=earlier.has_relapsed or number > 0)
+    return answer
 
 
 def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> _Answer | str:

@@ -90,8 +90,8 @@ def _have_settled(observation: Observation) -> bool:
 class ProcessKill(Fault):
     """A child process of the application is killed.
 
-    As in an OOM kill, the descendant of a container's main process with the most resident memory gets SIGKILL. The main
-    process must replace it, or exit so that the kubelet restarts the container. The other pods must keep serving.
+    As in an OOM kill, the childless descendant of a container's main process with the most resident memory gets
+    SIGKILL. Its parent must replace it, or exit so that the container restarts. The other pods must keep serving.
     """
 
     id = "F-55"

@@ -152,8 +152,14 @@ def with_ancestors(process: Process | None, processes: Sequence[Process]) -> Ite
 
 
 def largest_descendant(processes: Sequence[Process]) -> Process | None:
-    """Return the main process's descendant with the most resident memory. The runtime is the parent of an exec."""
-    descendants = [each for each in processes[1:] if processes[0] in with_ancestors(each, processes)]
+    """Return the main process's childless descendant with the most resident memory.
+
+    Behind an init or a shell, the largest one of all may be the server, whose death only restarts the container. A
+    command that is executed in the container is no descendant, because its parent is the runtime.
+    """
+    parents = {process.parent for process in processes}
+    childless = [process for process in processes[1:] if process.pid not in parents]
+    descendants = [process for process in childless if processes[0] in with_ancestors(process, processes)]
     return max(descendants, key=lambda process: process.resident_kib, default=None)
 
 

@@ -1,0 +1,66 @@
+"""Finds the design choices that a fault has shown, and that harm no request beyond the fault itself."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from evenkeel.base.result.plan import Invariant, Stage
+from evenkeel.base.result.plan import WeaknessKind as Kind
+from evenkeel.chaos.clients.prober.sample import ERRORS, Outcome
+from evenkeel.chaos.clients.probes.service_requests import HANG_S
+from evenkeel.chaos.history.pod_lives import PodLife
+from evenkeel.chaos.prove import needs
+from evenkeel.chaos.prove.durations import PROPAGATION_S
+from evenkeel.chaos.prove.model import Application, Call
+from evenkeel.chaos.prove.scene import Scene, summary
+from evenkeel.chaos.prove.trial import Sighting, Trial
+from evenkeel.report.wording import count
+
+SLOW_START = 2  # a pod that needs over this many times its usual start counts as unable to start
+
+
+def of_scene(scene: Scene, violations: Collection[Sighting]) -> Iterator[Sighting]:
+    """Yield the advice of a scene that has these violations."""
+    if scene.trial.fault.kind is Stage.AWAY_AT_START:
+        yield from _coupled_start(scene)
+    elif scene.trial.fault.kind is Stage.SILENT:
+        yield from _long_timeout(scene)
+        if not any(violation.weakness.invariant is Invariant.ISOLATION for violation in violations):
+            yield from _undeclared_dependency(scene)
+
+
+def _long_timeout(scene: Scene) -> Iterator[Sighting]:
+    trial, caller = scene.trial, scene.service
+    # Without a real request of its own, a hang shows only in the services that wait for it.
+    is_visible = any(requests.is_real for requests in trial.of([caller]))
+    witnesses = [caller] if is_visible else sorted(scene.application.callers_of(caller))
+    until = scene.first_trouble(caller) - PROPAGATION_S
+    if requests := next(filter(None, (needs.hanging(trial, witness, until) for witness in witnesses)), None):
+        evidence = f"{requests.label} got no response within {HANG_S:g} s"
+        yield scene.sighting(None, Kind.MISSING_TIMEOUT, evidence, requests, error=ERRORS[Outcome.TIMEOUT])
+
+
+def _undeclared_dependency(scene: Scene) -> Iterator[Sighting]:
+    if not scene.application.call(scene.subject).expected and (requests := needs.needing(scene)):
+        yield scene.sighting(None, Kind.HIDDEN_DEPENDENCY, summary(scene.trial, requests), requests)
+
+
+def _coupled_start(scene: Scene) -> Iterator[Sighting]:
+    trial, call = scene.trial, scene.application.call(scene.subject)
+    new = started_without(trial, scene.application, call)
+    if not (call.serves and new and new[0].ready and new[0].ready[0] > trial.lifted):
+        return
+    pod = new[0]
+    crashes = sum(at < pod.ready[0] for at in pod.restarts)
+    how = f"exited {count(crashes, 'time')} with code {pod.exit_code}" if crashes else "was not Ready"
+    evidence = (
+        f"a new pod {how} in {trial.lifted - pod.created:.0f} s, and started once the dependency was back; "
+        f"running pods serve {call.serves} without it"
+    )
+    yield scene.sighting(None, Kind.COUPLED_START, evidence)
+
+
+def started_without(trial: Trial, application: Application, call: Call) -> list[PodLife]:
+    """Return the caller's new pods that were created early enough to show how they start without the dependency."""
+    needed_s = SLOW_START * application.services[call.caller].start_s if call.serves else 0.0
+    return [pod for pod in trial.new_pods(call.caller) if pod.created + needed_s < trial.lifted]

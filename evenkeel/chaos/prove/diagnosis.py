@@ -1,0 +1,19 @@
+"""Turns a trial into what it has shown: the invariants decide, and then the causes explain."""
+
+from __future__ import annotations
+
+from evenkeel.chaos.prove import advice, causes, control_group, invariants
+from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.scene import scenes
+from evenkeel.chaos.prove.trial import Sighting, Trial
+
+
+def diagnose(trial: Trial, application: Application) -> list[Sighting]:
+    """Return the violations and the advice of a fault, each once, apart from outages that exceed a limit."""
+    found: dict[object, Sighting] = {}
+    checks = [invariants.CHECKS[invariant] for invariant in trial.fault.procedure.invariants]
+    for scene in scenes(trial, application):
+        violations = [causes.explain(scene, violation) for check in checks for violation in check(scene)]
+        for sighting in (*violations, *advice.of_scene(scene, violations)):
+            found.setdefault((sighting.subject, sighting.weakness.key), sighting)
+    return [*found.values(), *control_group.bystanders(trial, application)]

@@ -1,0 +1,256 @@
+"""The five invariants. Each yields what violates it in one scene, as a symptom: `causes` may name the reason later.
+
+Availability also has the policy's limits, which `limits` checks. Isolation also covers the services that a fault should
+not have touched at all, which `control_group` watches.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Invariant, Stage
+from evenkeel.base.result.plan import WeaknessKind as Kind
+from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.prove import needs
+from evenkeel.chaos.prove.durations import PROPAGATION_S, RESPOND_WITHIN_S, hold_beyond_s
+from evenkeel.chaos.prove.model import KUBERNETES_API
+from evenkeel.chaos.prove.replacement import Replacement
+from evenkeel.chaos.prove.scenarios import Hits
+from evenkeel.chaos.prove.scene import FAINT, Scene, summary, usual_error
+from evenkeel.chaos.prove.trial import MIN_CALLS, REJECTIONS, Requests, Sighting, Trial, is_server_error, outcome
+from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
+from evenkeel.report.wording import count
+
+MIN_HARM_S = 2.0  # a circuit breaker needs some failures to open
+
+
+def availability(scene: Scene) -> Iterator[Sighting]:
+    """A rollout or drain of a replicated service fails no request, and neither does a new pod that is Ready.
+
+    No fault on pods ends the sessions of clients.
+    """
+    trial, blamed = scene.trial, (scene.service, "")
+    sessions = ((requests, _rejected_sessions(trial, requests)) for requests in _recovered(scene))
+    for requests, rejected in [(requests, rejected) for requests, rejected in sessions if rejected][:1]:
+        evidence = f"{summary(trial, requests, rejected)}, which those without cookies never got"
+        error = usual_error(rejected)
+        yield scene.sighting(
+            Invariant.AVAILABILITY, Kind.STATE_LOST, evidence, requests, blamed, error=error, is_faint=False
+        )
+    failed = interrupted(scene)
+    is_planned = trial.fault.procedure.is_planned
+    if not (is_planned and scene.application.services[scene.service].replicas > 1):
+        pods = Replacement(trial, scene.service)
+        failed = [requests for requests in failed if len(pods.failed_on_new_pod(requests)) >= MIN_CALLS]
+    if failed and (is_planned or trial.fault.kind is Scenario.POD):
+        yield scene.sighting(Invariant.AVAILABILITY, Kind.FAILED_REQUESTS, summary(trial, failed[0]), failed[0], blamed)
+
+
+def interrupted(scene: Scene) -> list[Requests]:
+    """Return the clients that failed for a while because the service lost pods, apart from any lost session."""
+    return [requests for requests in _recovered(scene) if not _rejected_sessions(scene.trial, requests)]
+
+
+def _recovered(scene: Scene) -> list[Requests]:
+    trial, application = scene.trial, scene.application
+    broken = {caller for name in (*trial.failing, *trial.restarted) for caller in application.callers_of(name)}
+    reaching = [*trial.of([scene.service]), *trial.of(application.callers_of(scene.service) - {scene.service})]
+    reaching = [requests for requests in reaching if requests.service not in broken]
+    reaching += [
+        requests
+        for requests in scene.own_clients
+        if not (requests.is_failing or requests.name in trial.resumed or application.may_need(requests.entries, broken))
+    ]
+    return [requests for requests in reaching if trial.failures(requests) and not _has_other_cause(scene, requests)]
+
+
+def _has_other_cause(scene: Scene, requests: Requests) -> bool:
+    """Return whether the disrupted node also ran another service that these requests need."""
+    fault, application = scene.trial.fault, scene.application
+    if not fault.hits_nodes:
+        return False
+    others = set(application.origins(fault, fault.targets[0])) - {scene.service}
+    return bool(others if requests.is_users else others & application.needs(requests.service, with_soft=True))
+
+
+def _rejected_sessions(trial: Trial, requests: Requests) -> list[Call]:
+    """Return the responses that only a client with cookies got."""
+    if requests.target is None or not requests.target.cookies:
+        return []
+    others = (other for other in trial.of([requests.service]) if other.is_stateless)
+    common = {call.error for other in others for call in trial.calls(other)}
+    own = [call for call in trial.failures(requests) if outcome(call) in REJECTIONS and call.error not in common]
+    # The store of the sessions may only be away.
+    own = [call for call in own if not is_server_error(call) or call.start > trial.healthy + PROPAGATION_S]
+    return own if len(own) >= MIN_CALLS else []
+
+
+def isolation(scene: Scene) -> Iterator[Sighting]:
+    """A fault restarts no container but those of its target, and harms only the requests that need its target."""
+    own = [(scene.service, scene.dependency)] if scene.dependency else []
+    restarts = [sighting for names in (*own, *scene.callers()) for sighting in _restarts(scene, *names)]
+    yield from restarts
+    if scene.trial.fault.procedure.hits is Hits.CALL and not restarts:  # which would explain the failed requests
+        harm = _unready_while_serving(scene) or _harm_to_independent_requests(scene)
+        yield from [harm] if harm else []
+
+
+def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
+    trial = scene.trial
+    # A leader that can't renew its Lease exits by design.
+    may_be_leader = dependency == KUBERNETES_API
+    if scene.application.services[service].unsupported_reason or service in trial.unsteady:
+        return
+    pods = trial.pods_of(service)
+    killed = [pod for pod in pods if trial.liveness_kills.get(pod.uid)]
+    exited = [pod for pod in pods if trial.since_injection(pod.restarts) and not may_be_leader]
+    if restarted := killed or exited:
+        evidence = f"{len(restarted)} of {count(len(pods), 'pod')} exited with code {restarted[0].exit_code}"
+        onset_s = min(trial.since_injection(at for pod in pods for at in pod.restarts), default=0.0)
+        hold_s = hold_beyond_s(onset_s) if trial.fault.procedure.is_held else 0.0
+        sighting = scene.sighting(Invariant.ISOLATION, Kind.RESTARTS, evidence, None, (service, dependency))
+        yield replace(sighting, hold_s=hold_s, rivals=scene.rivals(service))
+
+
+def _unready_while_serving(scene: Scene) -> Sighting | None:
+    trial = scene.trial
+    unready = trial.since_injection(at for pod in trial.pods_of(scene.service) for at in pod.unready)
+    has_restarted = any(trial.since_injection(pod.restarts) for pod in trial.pods_of(scene.service))
+    if not unready or has_restarted:
+        return None
+    if (requests := needs.served(trial, scene.service, trial.injected + unready[0] - 1)) is None:
+        return None
+    evidence = f"{requests.label} succeeded until a pod turned unready, {unready[0]:.0f} s into the fault"
+    evidence += f"; then {summary(trial, requests)}" if trial.failures(requests) else ""
+    hold_s = hold_beyond_s(unready[0])
+    return scene.sighting(
+        Invariant.ISOLATION, Kind.COUPLED_READINESS, evidence, requests, is_faint=False, hold_s=hold_s
+    )
+
+
+def _harm_to_independent_requests(scene: Scene) -> Sighting | None:
+    trial = scene.trial
+    for requests in needs.independent(scene):
+        failed = [call for call in trial.failures(requests) if trial.in_place <= call.start <= trial.lifted]
+        if not requests.is_defined:  # its timeout is only a guess
+            failed = [call for call in failed if outcome(call) is not Outcome.OK]
+        if len(failed) >= MIN_CALLS and failed[-1].start - failed[0].start >= MIN_HARM_S:
+            evidence = f"{summary(trial, requests)}, although they succeed while {scene.dependency} is unreachable"
+            return scene.sighting(Invariant.ISOLATION, Kind.NOT_ISOLATED, evidence, requests, is_faint=False)
+    return None
+
+
+def recovery(scene: Scene) -> Iterator[Sighting]:
+    """After a fault, everything works again without help. The restart that cures it shows where the bad state was."""
+    for service, dependency in [(scene.service, scene.dependency), *scene.callers()]:
+        if dependency or scene.trial.fault.procedure.restarts_container:
+            yield from _cured_journeys(scene, service, dependency)
+        yield from _broken_service(scene, service, dependency)
+    if not scene.trial.fault.hits_nodes:
+        yield from _broken_journeys(scene)
+
+
+def _broken_service(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
+    """A service that came back together with one that it calls is left out."""
+    trial, hit = scene.trial, scene.service
+    is_root = service in trial.restarted or scene.application.is_root(service, trial.failing)
+    if service not in trial.failing or not is_root:
+        return
+    requests = next((requests for requests in trial.of([service]) if requests.is_failing), None)
+    evidence = _still_failing(trial, requests)
+    cure = f"; a restart of {trial.cured_by[service]} cured it" if service in trial.cured_by else ""
+    if service == hit and not dependency and not trial.fault.procedure.restarts_container:
+        kind, blamed, evidence = Kind.NO_RECOVERY, (hit, ""), evidence + cure
+    elif not trial.restarted.get(service, True):
+        kind, blamed = Kind.NO_RECOVERY if service == hit else Kind.STATE_LOST, (hit, "")
+        evidence += f", and after a restart too{cure}"
+    else:
+        kind, blamed = Kind.NO_RECOVERY, (service, dependency)
+        evidence += ", with a pod that had started without it" if trial.fault.kind is Stage.AWAY_AT_START else ""
+        evidence += "; a restart cured it" if trial.restarted.get(service) else ""
+    yield scene.sighting(Invariant.RECOVERY, kind, evidence, requests, blamed, lasts=True)
+
+
+def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
+    trial = scene.trial
+    for journey in (requests for requests in trial.requests if trial.resumed.get(requests.name) == service):
+        invariant, kind, blamed = Invariant.RECOVERY, Kind.NO_RECOVERY, (service, dependency)
+        if journey.is_failing:
+            symptom = _still_failing(trial, journey)
+        elif wrong := _wrong_work(trial, journey):
+            invariant, kind, blamed = Invariant.INTEGRITY, Kind.WORK_LOST, (service, "")
+            symptom = f"{wrong}, nor did new ones"
+        else:
+            symptom = f"even new work of {journey.name} was not done after the fault was over"
+        sighting = scene.sighting(invariant, kind, f"{symptom}; a restart of {service} cured it", journey, blamed)
+        rivals = sighting.rivals & scene.application.suspects(trial.fault, service)
+        yield replace(sighting, lasts=journey.is_failing, is_stalled=not journey.is_failing, rivals=rivals)
+
+
+def _broken_journeys(scene: Scene) -> Iterator[Sighting]:
+    """Yield the user's clients that keep failing although their services look healthy, and that no restart cured."""
+    trial = scene.trial
+    broken = scene.application.affected(trial.fault).intersection(trial.failing)
+    for client in scene.own_clients:
+        is_explained = client.name in trial.resumed or scene.application.may_need(client.entries, broken)
+        if client.is_failing and not is_explained:
+            evidence = _still_failing(trial, client)
+            blamed = scene.service, ""
+            yield scene.sighting(Invariant.RECOVERY, Kind.NO_RECOVERY, evidence, client, blamed, lasts=True)
+
+
+def _still_failing(trial: Trial, requests: Requests | None) -> str:
+    latest = trial.failures(requests)[-FAINT:] if requests else []  # the earlier ones are due to the fault itself
+    what = f"{requests.label} still failed ({usual_error(latest)})" if requests else "a pod was not Ready"
+    return f"{what} {trial.ended - trial.healthy:.0f} s after the fault was over"
+
+
+def integrity(scene: Scene) -> Iterator[Sighting]:
+    """What a journey had accepted is still right after a fault, by the journey's own check."""
+    trial = scene.trial
+    for journey in scene.own_clients:
+        is_traced = journey.name in trial.resumed and not journey.is_failing  # by `recovery`, to the cured service
+        blamed = trial.corrected_by.get(journey.name, scene.service), ""
+        is_near = blamed[0] in scene.application.callers_of(scene.service)
+        if (evidence := _wrong_work(trial, journey)) and is_near and not is_traced:
+            evidence += f"; they did after a restart of {blamed[0]}" if journey.name in trial.corrected_by else ""
+            yield scene.sighting(Invariant.INTEGRITY, Kind.WORK_LOST, evidence, journey, blamed, is_faint=False)
+
+
+def _wrong_work(trial: Trial, journey: Requests) -> str:
+    """Describe the accepted calls whose check does not hold. Only its message can say what is wrong with them."""
+    work = trial.work.get(journey.name)
+    if work is None or not work.lost or work.problem:
+        return ""
+    detail = f" ({work.failure})" if work.failure else ""
+    return f"{work.lost} of {work.accepted} accepted calls of {journey.name} never passed their check{detail}"
+
+
+def bounded_waiting(scene: Scene) -> Iterator[Sighting]:
+    """A service gives up on a connection that has lost a response, soon after new connections work again."""
+    trial = scene.trial
+    waited_s = trial.held - trial.in_place - LOSS_S
+    has_other_violation = scene.service in trial.failing or any(_restarts(scene, scene.service, scene.dependency))
+    if waited_s < RESPOND_WITHIN_S or has_other_violation:
+        return
+    for requests in (*trial.of([scene.service]), *scene.own_clients):
+        if not requests.is_failing and (earlier := requests.until(trial.held)).is_failing:
+            error = usual_error(trial.failures(earlier)[-FAINT:])
+            evidence = (
+                f"{requests.label} still failed ({error}) {waited_s:.0f} s after new connections worked again, "
+                "and recovered when the old ones were reset"
+            )
+            yield scene.sighting(Invariant.BOUNDED_WAITING, Kind.NO_RECOVERY, evidence, requests, lasts=True)
+            return
+
+
+CHECKS: Mapping[Invariant, Callable[[Scene], Iterator[Sighting]]] = {
+    Invariant.AVAILABILITY: availability,
+    Invariant.ISOLATION: isolation,
+    Invariant.RECOVERY: recovery,
+    Invariant.INTEGRITY: integrity,
+    Invariant.BOUNDED_WAITING: bounded_waiting,
+}

@@ -1,0 +1,94 @@
+"""Tells from a fault on a service's calls which requests need the dependency, and which can do without it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from math import inf
+
+from evenkeel.base.result.plan import Stage
+from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.probes.service_requests import HANG_S
+from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.prove.durations import PROPAGATION_S, REFUSAL_S
+from evenkeel.chaos.prove.scene import Scene
+from evenkeel.chaos.prove.trial import MIN_CALLS, Requests, Trial, mostly, outcome
+
+UNQUEUED_S = 3.0  # from the start of a silence, until requests may wait for each other
+LAST_CALLS_S = 1.0  # a later call may not end before the fault does
+FAILING_SHARE = 0.2  # of the requests, for a service to count as needing its dependency
+
+
+def independent(scene: Scene) -> list[Requests]:
+    """Return the real requests that a silence has shown not to need the scene's dependency.
+
+    A silence ends with a refusal. A request that succeeds then does not need the dependency, even if it failed while
+    calls were kept waiting. Other faults on the same call use what its silence has shown.
+    """
+    trial = scene.trial
+    real = [requests for requests in (*trial.of([scene.service]), *scene.own_clients) if requests.is_real]
+    if trial.fault.kind is not Stage.SILENT:
+        known = scene.application.call(scene.subject).not_needed_by
+        return [requests for requests in real if requests.name in known]
+    late = falling_back_late(scene)
+    return [requests for requests in real if requests is late or _succeeds_without(trial, requests)]
+
+
+def _succeeds_without(trial: Trial, requests: Requests) -> bool:
+    starts = (trial.in_place, trial.lifted - REFUSAL_S)
+    periods = (requests.started_between(start, trial.lifted - LAST_CALLS_S) for start in starts)
+    return any(
+        len(sent) >= MIN_CALLS and all(call.ok for call in sent) and sent[MIN_CALLS - 1].end < trial.lifted
+        for sent in periods
+    )
+
+
+def served(trial: Trial, service: str, until: float = inf) -> Requests | None:
+    """Return a real request to the service that kept succeeding while a fault on its calls was in place."""
+    for requests in trial.of([service]):
+        sent = requests.started_between(trial.in_place, min(until, trial.lifted))
+        if requests.is_real and requests.is_stateless and len(sent) >= MIN_CALLS and all(call.ok for call in sent):
+            return requests
+    return None
+
+
+def hanging(trial: Trial, service: str, until: float = inf) -> Requests | None:
+    """Return a request to the service that mostly got no response in the fault's first seconds.
+
+    Later calls don't count: they may only have queued behind calls that do time out.
+    """
+    for requests, sent in _first_calls(trial, service, until):
+        if mostly(outcome(call) is Outcome.TIMEOUT for call in sent):
+            return requests
+    return None
+
+
+def falling_back_late(scene: Scene) -> Requests | None:
+    """Return a request that was mostly too late in the fault's first seconds, although some responses were right.
+
+    Only the user's own requests count, because the timeout of any other is a guess.
+    """
+    until = scene.first_trouble(scene.service) - PROPAGATION_S
+    for requests, sent in _first_calls(scene.trial, scene.service, until):
+        outcomes = Counter(outcome(call) for call in sent if call.error)
+        were_late = (bool(call.error) and outcome(call) in (Outcome.OK, Outcome.TIMEOUT) for call in sent)
+        if requests.is_defined and outcomes[Outcome.OK] and mostly(were_late):
+            return requests
+    return None
+
+
+def _first_calls(trial: Trial, service: str, until: float) -> Iterator[tuple[Requests, list[Call]]]:
+    for requests in trial.of([service]):
+        sent = requests.started_between(trial.in_place, min(until, trial.in_place + UNQUEUED_S, trial.lifted - HANG_S))
+        if len(sent) >= MIN_CALLS:
+            yield requests, sent
+
+
+def needing(scene: Scene) -> Requests | None:
+    """Return a request to the service, or one of the user's own, that failed while its calls were disturbed."""
+    trial = scene.trial
+    for requests in (*trial.of([scene.service]), *scene.own_clients):
+        sent = requests.started_between(trial.in_place, trial.lifted)
+        if trial.failures(requests) and sum(not call.ok for call in sent) >= max(MIN_CALLS, FAILING_SHARE * len(sent)):
+            return requests
+    return None

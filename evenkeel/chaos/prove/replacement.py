@@ -1,0 +1,83 @@
+"""Joins failed requests with the pods that were starting or stopping at that time."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from math import inf
+
+from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.probes.service_requests import is_by_name
+from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.pod_lives import PodLife
+from evenkeel.chaos.prove.durations import PROPAGATION_S
+from evenkeel.chaos.prove.trial import REJECTIONS, Requests, Trial, outcome
+
+EXIT_REPORT_S = 3.0  # from a container's exit until the API shows it
+_RESPONSES = (*REJECTIONS, Outcome.NOT_SERVING, Outcome.OK)  # a pod was reached, and responded
+
+
+@dataclass(frozen=True)
+class Replacement:
+    """The old and the new pods of one service in a trial."""
+
+    trial: Trial
+    service: str
+
+    def after_start_s(self, call: Call) -> float:
+        """Return for how long the newest new pod that was Ready throughout a call had been so; infinite without one."""
+        new = (pod for pod in self.trial.new_pods(self.service) if pod.ready)
+        serving = (pod for pod in new if pod.ready[0] <= call.start and call.end < min([pod.deleted, *pod.unready]))
+        return call.start - max((pod.ready[0] for pod in serving), default=-inf)
+
+    def failed_on_new_pod(self, requests: Requests) -> list[Call]:
+        """Return the failures that only a new, Ready pod can have caused."""
+        if requests.service != self.service or requests.target is None or not requests.is_stateless:
+            return []
+        # An address that a resolver has cached, or that no longer exists, is not the new pod's doing.
+        reached = _RESPONSES if is_by_name(requests.target) else (*_RESPONSES, Outcome.REFUSED, Outcome.CLOSED)
+        failed = [call for call in self.trial.failures(requests) if self.after_start_s(call) < inf]
+        begins_when_ready = any(self.after_start_s(call) <= 2 * PROPAGATION_S for call in failed)
+        rejected = [call for call in failed if outcome(call) is not Outcome.OK]
+        if not begins_when_ready or (rejected and all(map(self.was_rejected_during_start, rejected))):
+            return []
+        return [
+            call
+            for call in failed
+            if outcome(call) in reached and not self.may_have_reached_stopping_pod(call)
+            if outcome(call) in REJECTIONS or self.after_start_s(call) > PROPAGATION_S
+        ]
+
+    def was_rejected_during_start(self, call: Call) -> bool:
+        """Return whether a pod gave an error response while another one started, which may have disturbed it."""
+        starts = ((pod.created, min([*pod.ready, pod.deleted])) for pod in self.trial.new_pods(self.service))
+        return outcome(call) in REJECTIONS and any(created <= call.start <= ready for created, ready in starts)
+
+    def is_cold_start(self, call: Call) -> bool:
+        """Return whether a response was right but late, and among the first that a new pod can have given."""
+        return outcome(call) is Outcome.OK and self.after_start_s(call) <= PROPAGATION_S
+
+    def may_have_reached_stopping_pod(self, call: Call) -> bool:
+        """Return whether a request on a new connection may have been on a pod after its deletion."""
+        return any(_may_have_reached(pod, call) for pod in self._stopped)
+
+    def is_cut(self, requests: Requests, call: Call) -> bool:
+        """Return whether a stopping pod explains a failure, and a starting one does not."""
+        is_late = outcome(call) is Outcome.OK  # as the first requests to a new pod may be
+        return not is_late and any(self._is_cut_by(pod, requests, call) for pod in self._stopped)
+
+    def _is_cut_by(self, pod: PodLife, requests: Requests, call: Call) -> bool:
+        is_stopping = pod.deleted <= call.end and call.start <= pod.exited
+        if requests.service != self.service:
+            return is_stopping and pod.exited - EXIT_REPORT_S <= call.end <= pod.exited + PROPAGATION_S
+        if requests.target is not None and requests.target.reuse:
+            return is_stopping
+        was_not_accepted = outcome(call) not in _RESPONSES and pod.has_readiness_probe
+        return _may_have_reached(pod, call) and (call.start < pod.deleted or was_not_accepted)
+
+    @property
+    def _stopped(self) -> list[PodLife]:
+        return [pod for pod in self.trial.pods_of(self.service) if pod.deleted < inf]
+
+
+def _may_have_reached(pod: PodLife, call: Call) -> bool:
+    return call.start <= pod.deleted + PROPAGATION_S and call.end >= pod.deleted

@@ -1,0 +1,152 @@
+"""The part of a trial that concerns one service, and how its invariants, causes and advice report on it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from math import inf
+from typing import Any
+
+from evenkeel.base.result.plan import Invariant, Stage, Subject, Weakness, WeaknessKind
+from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.prove.durations import PROPAGATION_S
+from evenkeel.chaos.prove.model import Application, PlannedFault
+from evenkeel.chaos.prove.trial import Requests, Sighting, Trial, outcome
+
+FAINT = 10  # fewer failures may be noise that the baseline was too short to show
+
+
+@dataclass(frozen=True)
+class Scene:
+    """A `service` that a fault has disturbed directly: its pods were hit, or it had to do without its `dependency`."""
+
+    trial: Trial
+    application: Application
+    subject: Subject
+    service: str
+    dependency: str
+
+    @classmethod
+    def of_call(cls, trial: Trial, application: Application, subject: Subject) -> Scene:
+        """Return the scene of the caller that `subject` names."""
+        return cls(trial, application, subject, subject.service, subject.dependency)
+
+    @property
+    def own_clients(self) -> list[Requests]:
+        """The user's journeys and Locust requests that this part of the fault may have disturbed."""
+        return own_clients(self.application, self.trial, self.trial.fault.target_of(self.subject))
+
+    def callers(self) -> Iterator[tuple[str, str]]:
+        """Yield each service that calls this one, directly or not, with the service through which it does so."""
+        fault = self.trial.fault
+        callers = self.application.callers_of(self.service)
+        have_own_scenes = {subject.service for subject in fault.subjects if fault.procedure.is_about_callers}
+        for caller in sorted(callers - have_own_scenes - {self.service}):
+            called = callers & {call.dependency for call in self.application.calls if call.caller == caller}
+            yield caller, self.service if self.service in called else min(called)
+
+    def sighting(
+        self,
+        invariant: Invariant | None,
+        kind: WeaknessKind,
+        evidence: str,
+        requests: Requests | None = None,
+        blamed: tuple[str, str] | None = None,
+        **fields: Any,
+    ) -> Sighting:
+        """Return a weakness of the `blamed` service and dependency, which default to those of the scene.
+
+        Without an invariant, it is advice. `fields` are those of `Sighting`.
+        """
+        service, dependency = blamed or (self.service, self.dependency)
+        failed = self.trial.failures(requests) if requests else []
+        if requests is not None and requests.service not in ("", service):
+            evidence = f"through {requests.service}, {evidence}"
+        workload = self.application.services[service].row.workloads[0]
+        fault = self.trial.fault
+        is_of_caller = fault.kind is Stage.GONE  # its target has a subject for each caller
+        journeys = journeys_through(self.application, self.trial, self.service)
+        sighting = Sighting(
+            weakness=Weakness(kind, service, dependency, evidence, workload, invariant=invariant),
+            subject=fault.subject_for(self.subject.dependency, service) if is_of_caller else self.subject,
+            requests=requests,
+            error=usual_error(failed),
+            is_advice=invariant is None,
+            is_faint=0 < len(failed) < FAINT,
+            rivals=self._rivals(requests) if requests else frozenset(),
+            journeys=[client.journey for client in journeys],
+            bursts=[client.journey for client in journeys if client.name in self.trial.bursts],
+        )
+        return replace(sighting, **fields)
+
+    def _rivals(self, requests: Requests) -> frozenset[str]:
+        if requests.service:
+            return self.rivals(requests.service)
+        return suspects(self.application, self.trial.fault, requests) - {self.trial.fault.target_of(self.subject)}
+
+    def rivals(self, service: str) -> frozenset[str]:
+        """Return the fault's other targets that may have disturbed a service."""
+        fault = self.trial.fault
+        if fault.kind is Stage.SILENT and service == self.subject.service:
+            return frozenset()  # its callers are cut off from each other
+        return self.application.suspects(fault, service) - {fault.target_of(self.subject)}
+
+    def first_trouble(self, service: str) -> float:
+        """Return when a pod of the service first turned unready, restarted or was deleted, since the injection."""
+        pods = self.trial.pods_of(service)
+        times = (at for pod in pods for at in (*pod.unready, *pod.restarts, pod.deleted))
+        return min((at for at in times if at >= self.trial.injected), default=inf)
+
+    def unanswered(self, service: str) -> list[Call]:
+        """Return the requests that got no response although all pods were Ready, so that a pod had accepted them."""
+        end = self.first_trouble(service) - PROPAGATION_S
+        sent = (call for requests in self.trial.of([service]) for call in self.trial.calls(requests))
+        return [call for call in sent if call.start <= end and outcome(call) is Outcome.TIMEOUT]
+
+
+def scenes(trial: Trial, application: Application) -> Iterator[Scene]:
+    """Yield a scene for each service that the trial's fault has disturbed directly."""
+    fault = trial.fault
+    for target in fault.targets:
+        if fault.procedure.is_about_callers:
+            for subject in fault.subjects_of(target):
+                yield Scene.of_call(trial, application, subject)
+        else:
+            for service in application.origins(fault, target):
+                yield Scene(trial, application, fault.subject_for(target, service), service, fault.procedure.takes_away)
+
+
+def suspects(application: Application, fault: PlannedFault, requests: Requests) -> frozenset[str]:
+    """Return the targets of a fault that may have disturbed a client.
+
+    A journey that is not known to need any of them may need each, in a way that nobody knows of.
+    """
+    if requests.service:
+        return application.suspects(fault, requests.service)
+    needed = (one for one in fault.targets if application.may_need(requests.entries, application.origins(fault, one)))
+    return frozenset(needed) or frozenset(fault.targets)
+
+
+def own_clients(application: Application, trial: Trial, target: str) -> list[Requests]:
+    """Return the user's journeys and Locust requests that one target of the trial's fault may have disturbed."""
+    clients = (requests for requests in trial.requests if requests.is_users)
+    return [requests for requests in clients if target in suspects(application, trial.fault, requests)]
+
+
+def journeys_through(application: Application, trial: Trial, service: str) -> list[Requests]:
+    """Return the journeys of a trial, except those that are known not to need the service."""
+    return [client for client in trial.requests if client.journey and application.may_need(client.entries, [service])]
+
+
+def summary(trial: Trial, requests: Requests, failed: Sequence[Call] | None = None) -> str:
+    """Return a text such as "3 of 80 requests GET / failed (status 503)". `failed` defaults to all failures."""
+    failed = trial.failures(requests) if failed is None else failed
+    noun = "calls of" if requests.is_users else "requests"
+    return f"{len(failed)} of {len(trial.calls(requests))} {noun} {requests.label} failed ({usual_error(failed)})"
+
+
+def usual_error(failed: Sequence[Call]) -> str:
+    """Return the most frequent error of these calls, or an empty string."""
+    return Counter(call.error for call in failed).most_common(1)[0][0] if failed else ""
