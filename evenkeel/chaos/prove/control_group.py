@@ -10,12 +10,11 @@ from evenkeel.chaos.checks.starvation import MAX_CPU_WAIT
 from evenkeel.chaos.clients.prober.sample import Outcome
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.scene import summary
-from evenkeel.chaos.prove.trial import Requests, Sighting, Trial, outcome
+from evenkeel.chaos.prove.trial import MIN_BYSTANDER_FAILURES, Requests, Sighting, Trial, outcome
 
 MAX_GAP_S = 1.0  # in which a prober sent nothing
 SLOW_S = 1.0
 SLOWDOWN = 3  # compared with the slowest response before the fault
-MIN_BYSTANDER_FAILURES = 5
 
 
 def members(trial: Trial, application: Application) -> list[Requests]:

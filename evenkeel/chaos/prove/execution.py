@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -42,7 +42,7 @@ from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.scenarios import PAUSE_S, Step
 from evenkeel.chaos.prove.traffic import Traffic
-from evenkeel.chaos.prove.trial import STEADY_S, Trial
+from evenkeel.chaos.prove.trial import MIN_BYSTANDER_FAILURES, STEADY_S, Trial
 from evenkeel.chaos.result import checked
 from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -182,19 +182,22 @@ class Executor:
             traffic.wait_until_steady(trial.failing, WARM_UP_S)
         else:
             for each in control_group.members(trial, application):
-                if not each.is_failing and len(trial.failures(each)) < control_group.MIN_BYSTANDER_FAILURES:
+                if not each.is_failing and len(trial.failures(each)) < MIN_BYSTANDER_FAILURES:
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
         return self.repairer.after(application, trial, is_overloaded=bool(overload))
 
     def _require_journeys(self, application: Application, fault: PlannedFault, steady: set[str]) -> None:
-        """A service is not disrupted without the journeys that are known to need it."""
-        broken = (
-            requests for requests in self.traffic.requests() if requests.name not in steady - self.repairer.stalled
-        )
-        unmeasured = application.connected_to({entry for journey in broken for entry in journey.entries})
-        if any(subject.service in unmeasured for subject in fault.subjects):
-            subjects = (*fault.subjects, *application.subjects())
-            raise UnmeasuredError([subject for subject in subjects if subject.service in unmeasured])
+        """A service gets no fault without the journeys that are known to need it, and no more if one stays broken."""
+
+        def needed_by(journeys: Iterable[str]) -> set[str]:
+            return application.connected_to({entry for name in journeys for entry in self.traffic.entries(name)})
+
+        given_up = needed_by(self.traffic.given_up)
+        unmeasured = given_up | needed_by({client.name for client in self.traffic.requests()} - steady)
+        if subjects := [subject for subject in fault.subjects if subject.service in unmeasured]:
+            raise UnmeasuredError(
+                [*subjects, *(later for later in application.subjects() if later.service in given_up)]
+            )
 
     def _require_clients(
         self, application: Application, clients: Clients, fault: PlannedFault, steady: set[str]

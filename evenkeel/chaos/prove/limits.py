@@ -14,7 +14,7 @@ from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic.outages import is_failing
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.model import Application, PlannedFault
-from evenkeel.chaos.prove.scene import suspects
+from evenkeel.chaos.prove.scene import own_clients, suspects
 from evenkeel.chaos.prove.trial import Sighting, Trial
 
 
@@ -67,7 +67,7 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
         cut_short = requests.is_failing or (fault.hits_nodes and is_failing(trial.calls(requests), trial.lifted, 0))
         seconds = None if cut_short else outage.proven_s
         targets = suspects(application, fault, requests)
-        for target in sorted(targets):
+        for target in sorted(target for target in targets if requests in own_clients(application, trial, target)):
             tested = _tested(fault, target)
             if not explained.isdisjoint(application.affected(fault, target).union(tested)):
                 continue

@@ -44,21 +44,25 @@ class Repairer:
     problems: list[str] = field(default_factory=list)
     undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
     _searched_in_vain: set[str] = field(default_factory=set)  # the journeys for which every restart was tried
-    _no_correction: set[tuple[str, str]] = field(default_factory=set)  # a journey, and whose restart did not help
+    _no_correction: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # a caller, and what it had lost
 
-    def note_baseline(self, requests: Iterable[Requests]) -> None:
+    def note_baseline(self, requests: Collection[Requests]) -> None:
         """Count as broken what fails before a fault, and no longer what has recovered."""
-        failing = [client for client in requests if client.is_failing]
-        self.traffic.given_up = {client.name for client in failing if client.journey} | self.stalled
-        self.broken = {client.service for client in failing if not client.journey} | (
-            self.broken & self.traffic.unready()
-        )
+        self._note_journeys(requests)
+        failing = {client.service for client in requests if client.is_failing and not client.journey}
+        self.broken = failing | (self.broken & self.traffic.unready())
         self.broken_before = self.broken & (self.broken if self.broken_before is None else self.broken_before)
 
     def note_end(self) -> None:
         """Count as broken what keeps failing at the end of the run. A pod may just be starting."""
         self.traffic.wait_until_steady(self.traffic.failing() - self.broken, CURE_TIMEOUT_S)
         self.broken = self.traffic.failing()
+        self._note_journeys(self.traffic.requests())
+
+    def _note_journeys(self, requests: Iterable[Requests]) -> None:
+        self.traffic.given_up = {
+            client.name for client in requests if client.journey and client.is_failing
+        } | self.stalled
 
     def after(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
         """Repair what a fault has broken, and return its trial with what has helped, and with the journeys' work."""
@@ -72,26 +76,30 @@ class Repairer:
         restarts = self._restart_dependencies(application, stuck, trial.restarted)
         cured_by = {service: name for name, services in restarts.items() for service in services}
         self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # any other is late damage
+        incurable = sorted(name for name in self.broken if trial.restarted.get(name) is False)
+        trial = replace(trial, cured_by=cured_by, incurable=incurable)
+        return self._after_services(application, trial, is_overloaded=is_overloaded, may_have_lost=bool(restarts))
+
+    def _after_services(
+        self, application: Application, trial: Trial, *, is_overloaded: bool, may_have_lost: bool
+    ) -> Trial:
+        """Repair the journeys, and check their work. A restart of a healthy service `may_have_lost` some already."""
         undisturbed_since = self.undisturbed_since
         revived, dead = ({}, set[str]()) if is_overloaded else self._revive(application, trial)
-        has_restarted_healthy = bool(restarts) or self.undisturbed_since > undisturbed_since
+        may_have_lost |= self.undisturbed_since > undisturbed_since
         work, resumed = self._settle(application, trial)
-        if has_restarted_healthy:
+        if may_have_lost:
             work |= {name: each._replace(lost=0, problem=LOST_BY_RESTART) for name, each in work.items() if each.lost}
-        traffic.given_up |= dead | self.stalled
+        given_up = dead | self.stalled
+        self.traffic.given_up |= given_up
         losing = {name for name, settlement in work.items() if settlement.lost and not settlement.problem}
-        corrected_by = (
-            {} if is_overloaded else self._correct(application, trial, losing - resumed.keys() - self.stalled)
-        )
-        incurable = {name for name in self.broken if trial.restarted.get(name) is False}
-        incurable |= (dead | self.stalled) & self._searched_in_vain
+        is_judged = Invariant.INTEGRITY in trial.fault.procedure.invariants and not is_overloaded
         return replace(
             trial,
-            cured_by=cured_by,
             work=work,
             resumed=revived | resumed,
-            corrected_by=corrected_by,
-            incurable=sorted(incurable),
+            corrected_by=self._correct(application, trial, losing - resumed.keys() - given_up) if is_judged else {},
+            incurable=[*trial.incurable, *sorted(given_up & self._searched_in_vain)],
         )
 
     def restart(
@@ -156,23 +164,16 @@ class Repairer:
         """Return, by journey, the caller whose restart makes the failed checks hold, as if its cache was stale."""
         corrected: dict[str, str] = {}
         hit = {name for target in trial.fault.targets for name in application.origins(trial.fault, target)}
-        callers = (
-            _curable(application, trial.fault) - hit
-            if Invariant.INTEGRITY in trial.fault.procedure.invariants
-            else set()
-        )
-        for name in self._candidates(sorted(callers), {*trial.restarted, *application.failing}):
-            journeys = {
-                journey
-                for journey in losing - corrected.keys()
-                if application.may_need(self.traffic.entries(journey), [name])
-                and (journey, name) not in self._no_correction
-            }
-            if journeys and self._try_restart(application, name):
+        callers = sorted(_curable(application, trial.fault) - hit)
+        for name in self._candidates(callers, {*trial.restarted, *application.failing}):
+            attempt = name, frozenset(hit & application.needs(name, with_soft=True))
+            left = losing - corrected.keys()
+            journeys = {journey for journey in left if application.may_need(self.traffic.entries(journey), [name])}
+            if journeys and attempt not in self._no_correction and self._try_restart(application, name):
                 again = self.traffic.settle_again(journeys, trial.healthy)
-                right = {journey for journey, work in again.items() if not (work.lost or work.problem)}
-                corrected |= dict.fromkeys(right, name)
-                self._no_correction |= {(journey, name) for journey in journeys - right}
+                corrected |= {journey: name for journey, work in again.items() if not (work.lost or work.problem)}
+                if name not in corrected.values():
+                    self._no_correction.add(attempt)
         return corrected
 
     def _revive(self, application: Application, trial: Trial) -> tuple[dict[str, str], set[str]]:

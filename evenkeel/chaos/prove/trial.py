@@ -25,6 +25,7 @@ from evenkeel.chaos.prove.model import PlannedFault
 
 STEADY_S = 3.0  # for which requests must succeed
 MIN_CALLS = 3  # fewer show nothing that lasts
+MIN_BYSTANDER_FAILURES = 5
 NOISE_FACTOR = 3  # by which failures must exceed those that a client has without any fault
 RATE_FAILURES = 8  # the latest, from which the share of failing calls is estimated
 MIN_FAILURE_RATE = 0.15  # as with one bad replica of six; a lower rate would need a long wait

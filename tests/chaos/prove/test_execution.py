@@ -158,6 +158,7 @@ def test_work_that_the_search_for_a_journeys_cure_may_have_lost_blames_nobody(re
 def test_the_services_of_a_journey_that_nothing_cures_get_no_further_fault() -> None:
     broken = replace(journey(Failing(1)), entries=frozenset({WEB}))
     running, traffic = executor(requests(WEB), broken)
+    traffic.entries.side_effect = lambda name: broken.entries if name == broken.name else frozenset()
     traffic.given_up, traffic.failing_journeys = set(), lambda names, timeout_s: names
     recorded = after_kill(running)
     assert recorded is not None

@@ -173,6 +173,13 @@ def test_a_journey_that_fails_with_a_service_that_it_is_not_known_to_need_still_
     assert found(recorded) == [(Invariant.INTEGRITY, Kind.WORK_LOST, BLOG, "")]
 
 
+@pytest.mark.parametrize(("failing", "violations"), [(Failing(3, 3.25), 0), (Failing(3, 6), 1)])
+def test_one_failure_of_a_journey_blames_no_service_that_it_is_not_known_to_need(
+    failing: Failing, violations: int
+) -> None:
+    assert len(found(trial(fault(Scenario.ROLLOUT, BLOG), journey_through(BUYS_FROM_WEB, failing)))) == violations
+
+
 @pytest.mark.parametrize("entries", [BUYS_FROM_WEB, frozenset()], ids=["one suspect", "several"])
 def test_a_journey_that_nothing_cures_is_one_weakness_without_a_repetition(entries: frozenset[str]) -> None:
     run = Rehearsal(SHOP, Scenario.POD).run(damage_by(DB, journey_through(entries, Failing(1)), incurable=["buy"]))

@@ -1,6 +1,6 @@
 """Records the runs that the tests here judge again: `python -m tests.chaos.replay.record [NAME...]`.
 
-It starts a lab for each recording, and takes about an hour for all.
+It starts a lab for each recording, and takes about two hours for all.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from evenkeel.base.result import model
 from evenkeel.lab.lab import Lab
 from evenkeel.report import runs
 from tests.lab import incidents
-from tests.lab.incidents.proving import prove
+from tests.lab.incidents.proving import ON_PODS, prove
 
 FOLDER = Path(__file__).with_name("recordings")
 EVENKEEL = (sys.executable, "-m", "evenkeel")
@@ -41,10 +41,11 @@ CASES = {  # by the scenario that reveals them
         "pool-keeps-dead-connections",
         "readiness-checks-shared-cache",
     ),
-    "rollout,crash,dns": (
+    "all": (
         "boot-migration-locks-table",
         "failed-lookup-cached",
         "signing-keys-not-refetched",
+        "slow-store-drains-db-pool",
         "socket-left-after-kill",
     ),
 }
@@ -65,9 +66,10 @@ def small_lab() -> Iterator[Lab]:
 
 
 def run_prove(cases: Sequence[str], variant: str, scenario: str, directory: Path, *, overloaded: bool = False) -> None:
+    scenarios = ON_PODS if scenario == "all" else scenario
     load = incidents.overloaded if overloaded else nullcontext
     with small_lab() as lab, incidents.installed(lab, cases, variant), load(lab):
-        sys.stdout.write(prove(directory, cases, scenario, time="5m" if overloaded else "30m").output)
+        sys.stdout.write(prove(directory, cases, scenarios, time="5m" if overloaded else "60m").output)
 
 
 RECORDERS: dict[str, Callable[[Path], None]] = {

@@ -49,7 +49,10 @@ CAUSES = {
     "worker-loses-job": ("work-lost", "c13-worker", ""),
 }
 """The kind, service and dependency of the weakness that only the broken variant has."""
-IN_BOTH_VARIANTS = {"worker-loses-job": ("work-lost", "c13-redis", "")}  # its queue has no disk
+IN_BOTH_VARIANTS = {
+    "signing-keys-not-refetched": ("coupled-start", "c27-web", "c27-issuer"),  # advice
+    "worker-loses-job": ("work-lost", "c13-redis", ""),  # its queue has no disk
+}
 PROBES = {  # the Service, the path, the timeout and the rate of the owner's request
     "boot-migration-locks-table": ("c23-web", "/pages", 3, 2),
     "failed-lookup-cached": ("c25-web", "/prices", 3, 2),
