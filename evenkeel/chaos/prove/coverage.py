@@ -25,6 +25,7 @@ from evenkeel.chaos.result import FAIL, PASS, Result
 MAX_UNMEASURED_S = 3.0
 MAX_UNMEASURED_IN_POWER_CUT_S = 15.0  # enough for the relay to reach another API server
 UNUSED = "no request makes that call; add one that does under `probes` in the policy"
+NO_LOOKUP = "it looked up no name during the fault"
 UNSEEN = "only its pods and health checks were watched; add a request under `probes` in the policy, or a journey"
 
 
@@ -50,7 +51,7 @@ def omission(
     is_defined = any(each.is_users or each.is_defined for each in relevant)
     if trial.fault.target_of(subject) in trial.unused:
         if subject.stage is Stage.DNS:
-            return Untested(subject, Omission.UNSUPPORTED, "it looked up no name during the fault")
+            return Untested(subject, Omission.UNSUPPORTED, NO_LOOKUP)
         if application.call(subject).to_pods:
             return Untested(subject, Omission.UNSUPPORTED, "no call to its pods went to a port of its Service")
         is_missed = is_defined and subject.stage is Stage.SILENT  # a caller that only receives has nothing to delay

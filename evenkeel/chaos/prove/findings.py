@@ -499,7 +499,7 @@ def _shows_weakness(target: Target, sightings: Collection[Sighting]) -> bool:
 def _with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Sighting]) -> Conclusion:
     """Record which failures of a fault its trial explains."""
     if not shown.record.proven and len(trial.unused) == len(trial.fault.targets):
-        return shown.with_facts(not_applicable=coverage.UNUSED)
+        return shown.with_facts(not_applicable=coverage.NO_LOOKUP if trial.fault.kind is Stage.DNS else coverage.UNUSED)
     lasts = any(each.weakness.kind in _UNHEALTHY or each.lasts for each in sightings)
     targets = [_with_service(target, trial, sightings) for target in shown.measured.targets]
     targets = [replace(target, shows_weakness=_shows_weakness(target, sightings)) for target in targets]
