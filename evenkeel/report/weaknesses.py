@@ -12,6 +12,14 @@ from evenkeel.base.result.model import Run, parse_timestamp
 from evenkeel.base.result.plan import Invariant, PlanResult, Weakness, WeaknessKind
 from evenkeel.report import plan, services, wording
 
+_RANKS = {
+    WeaknessKind.WORK_LOST: -3,
+    WeaknessKind.NO_RECOVERY: -2,
+    WeaknessKind.STATE_LOST: -1,
+    WeaknessKind.LIMIT_EXCEEDED: 1,
+}
+"""Harm that outlasts the fault comes first, and what an audit may have said already comes last."""
+
 UNTESTED_TITLE = "Not tested"
 
 
@@ -80,10 +88,8 @@ def of_run(run: Run) -> Weaknesses:
     )
 
 
-def _least_harm(weakness: Weakness) -> tuple[bool, int, bool]:
-    """What an audit may have said already comes last."""
-    rank = [*Invariant, None].index(weakness.invariant)
-    return not weakness.is_incurable, rank, weakness.kind is WeaknessKind.LIMIT_EXCEEDED
+def _least_harm(weakness: Weakness) -> tuple[bool, int, int]:
+    return not weakness.is_incurable, _RANKS.get(weakness.kind, 0), [*Invariant, None].index(weakness.invariant)
 
 
 def headline(run: Run) -> str:
