@@ -430,15 +430,13 @@ def _with_support(application: Application, trial: Trial, sighting: Sighting) ->
 def _with_one_culprit(sightings: Sequence[Sighting]) -> list[Sighting]:
     """Give a client that nothing has cured one weakness, also if several targets may have broken it."""
     first: dict[str, Weakness] = {}
+    merged = []
     for sighting in sightings:
-        if sighting.weakness.is_incurable and sighting.rivals and sighting.requests:
-            first.setdefault(sighting.requests.name, sighting.weakness)
-    return [
-        dataclasses.replace(seen, weakness=first[seen.requests.name])
-        if seen.weakness.is_incurable and seen.rivals and seen.requests
-        else seen
-        for seen in sightings
-    ]
+        weakness = sighting.weakness
+        if weakness.is_incurable and sighting.rivals and sighting.requests:
+            weakness = first.setdefault(sighting.requests.name, weakness)
+        merged.append(dataclasses.replace(sighting, weakness=weakness))
+    return merged
 
 
 def _needs_no_repetition(sighting: Sighting) -> bool:

@@ -101,8 +101,13 @@ def _in_docstring(text: str) -> str:
 
 
 def _call(function: str, *values: object, **named: object) -> str:
-    arguments = [*map(json.dumps, values), *(f"{name}={json.dumps(value)}" for name, value in named.items() if value)]
+    given = {name: value for name, value in named.items() if value != ""}
+    arguments = [*map(_literal, values), *(f"{name}={_literal(value)}" for name, value in given.items())]
     return f"chaos.{function}({', '.join(arguments)})"
+
+
+def _literal(value: object) -> str:
+    return repr(value) if isinstance(value, bool) else json.dumps(value)
 
 
 def _path(file: str, settings: Settings) -> str:
@@ -195,9 +200,8 @@ def _step(application: Application, sighting: Sighting, step: Step, rest: list[s
             header = f"with {_call('probe', service.row.name)}:  # twice the load"
             return [header, *_indented(rest)] if service.app.service else rest
         case Step.INJECT_IN_BURST if bursts:
-            return _block(
-                f"{_fault(application, subject)[:-1]}, start=False) as fault", [*bursts, "fault.start()", *rest]
-            )
+            prepared = _fault(application, subject, start=False)
+            return _block(f"{prepared} as fault", [*bursts, "fault.start()", *rest])
         case Step.INJECT | Step.INJECT_IN_BURST:
             return _block(f"{_fault(application, subject)} as fault", rest)
         case Step.INJECT_WITHOUT_DEPENDENCY:
@@ -223,17 +227,17 @@ def _step(application: Application, sighting: Sighting, step: Step, rest: list[s
             assert_never(step)
 
 
-def _fault(application: Application, subject: Subject) -> str:
+def _fault(application: Application, subject: Subject, **options: bool) -> str:
     procedure = PROCEDURES[subject.kind]
     service = application.services[subject.service]
     if procedure.hits is Hits.CALL:
         dependency = application.call(subject).reference.removeprefix("Service ")
         edges = [f"{_app(service)}={end}" for end in possible_aliases(application, subject) or [dependency]]
-        return _call("fault", procedure.fault, edges=edges, target=procedure.variant)
+        return _call("fault", procedure.fault, edges=edges, target=procedure.variant, **options)
     dependencies = {**application.services, **application.prerequisites}
     hit = dependencies[subject.dependency] if subject.kind in (Stage.GONE, Stage.RESTARTED) else service
     apps = f"{_app(hit)},{_app(service)}" if subject.kind is Stage.RESTARTED else _app(hit)
-    return _call("fault", procedure.fault, app=apps, target=procedure.variant)
+    return _call("fault", procedure.fault, app=apps, target=procedure.variant, **options)
 
 
 def _hold_s(sighting: Sighting, caller: Service) -> float:

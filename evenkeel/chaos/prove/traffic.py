@@ -224,7 +224,8 @@ class Traffic:
             return
         progress.report("trying whether the calls of the journeys may overlap")
         started = time.monotonic()
-        errors = {journey.name: burst.errors() for journey, burst in [(one, one.burst()) for one in candidates]}
+        bursts = {journey.name: journey.burst() for journey in candidates}
+        errors = {name: burst.errors() for name, burst in bursts.items()}
         failed = [
             requests
             for requests in self.requests()
@@ -293,7 +294,7 @@ class Traffic:
         return bool(sent) and all(each.has_gone_down for each in sent)
 
     def wait_until_steady(self, services: Collection[str], timeout_s: float, *, since: float = 0.0) -> None:
-        """Wait until the services are Ready, their requests succeed, and all calls from before `since` have ended.
+        """Wait for up to so many seconds until `is_steady` holds.
 
         The empty name stands for the clients that have no service.
         """
@@ -302,7 +303,7 @@ class Traffic:
                 return
 
     def is_steady(self, services: Collection[str], *, since: float) -> bool:
-        """Return whether `wait_until_steady` would return at once."""
+        """Return whether the services are Ready, their requests succeed, and calls from before `since` have ended."""
         watched = self._awaited(services)
         are_answered = all(requests.is_steady and requests.history.is_complete(since) for requests in watched)
         return are_answered and self.unready().isdisjoint(services)
