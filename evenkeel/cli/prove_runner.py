@@ -10,6 +10,7 @@ from pathlib import Path
 import typer
 from msgspec.structs import replace
 
+from evenkeel.base import progress
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.profile import ProfileError, measurements
 from evenkeel.base.result import model
@@ -78,6 +79,7 @@ def measure(plan_run: PlanRun, writer: RunWriter) -> tuple[int, str]:
             _show_plan(plan_run)
             with status_line():
                 early_end = plan_run.run_faults(was_interrupted, partial(_announce, plan_run), save_result)
+                progress.record("removing the probe pods")
             stop_reason = early_end or stop_reason
             interrupted = was_interrupted()
     except KeyboardInterrupt:
@@ -138,7 +140,9 @@ def _add_results(writer: RunWriter, plan_run: PlanRun, untested: list[Untested])
     planned = replace(planned, services=plan_run.services(), left_broken=plan_run.problems)
     writer.run.experiments = findings.experiments
     writer.run.matrix = findings.with_measurements(plan_run.estimates.matrix)
-    writer.run.plan = planned
+    earlier, writer.run.plan = writer.run.plan or PlanResult(), planned
+    for test_file in {each.test_file for each in earlier.weaknesses} - {each.test_file for each in planned.weaknesses}:
+        Path(plan_run.settings.run_directory, test_file).unlink(missing_ok=True)  # another weakness has explained it
     for weakness in sorted(planned.weaknesses, key=lambda each: not each.accepted_by):  # they may share a file
         file = Path(plan_run.settings.run_directory, weakness.test_file)
         private_files.make_directory(file.parent)

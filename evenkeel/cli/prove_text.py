@@ -40,7 +40,7 @@ CAVEATS = {
     Caveat.PROBE_NOT_AWAITED: "A silence ended before a liveness or readiness probe could have failed: {}.",
     Caveat.SHARED_PORT: "External addresses with one port may be one host, so they were disturbed together: {}.",
     Caveat.RELAY_INTERRUPTED: "The relay was interrupted, so for some seconds only probes measured: {}.",
-    Caveat.NO_CRASH: "Killed pods got SIGTERM. To test a crash, use --fault container-kill.",
+    Caveat.NO_CRASH: "Killed pods got SIGTERM. To test a crash, use --scenario crash.",
     Caveat.NO_OVERLAP: "A journey through {} is a test, or fails if its calls overlap, so they did not.",
 }
 NOTE_WIDTH = 145  # two lines
@@ -122,6 +122,7 @@ def summary(run: Run, prefix: str) -> str:
     lines = ["", f"{count(len(found.to_fix), 'weakness')}:"] if found.to_fix else ["", "No weakness was confirmed."]
     for number, each in enumerate(found.to_fix, 1):
         lines.append(f"  {number}. {describe_weakness(each, prefix)}")
+        lines += [f"     Fault: {without_namespace(each.fault, prefix)}."] if each.fault else []
         lines.append(f"     Measured: {without_namespace(each.evidence, prefix)}.")
         lines += [f"     Its last new output: {line[:NOTE_WIDTH]}" for line in each.output[-1:]]
         lines.append(f"     {remedy(each)}")

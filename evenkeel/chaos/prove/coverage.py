@@ -64,13 +64,7 @@ def omission(
     ]
     if subject.stage is Stage.AWAY_AT_START and _stayed_reachable(application, trial, subject):
         reasons.append("the dependency still responded when the new pod started")
-    broken = {each for service in trial.restarted for each in application.callers_of(service)}
-    gaps = [each for each in relevant if each.service not in broken and trial.gap_s(each) > control_group.MAX_GAP_S]
-    # A power cut has probes of its own, which judge the outage and outlast that of the API.
-    cuts_power = trial.fault.cuts_power
-    reasons += [
-        f"{each.name} was not measured throughout the fault" for each in gaps if each.is_users or not cuts_power
-    ]
+    reasons += [f"{each.name} was not measured throughout the fault" for each in _with_gaps(application, trial, subject)]
     reasons += _ended_by_rollback(trial) if trial.fault.hits_nodes else ()
     reasons += _relay_gaps(trial, relevant, application.limit_s(subject.service, subject.kind))
     unrelated = {requests.name for requests in trial.requests} - {requests.name for requests in relevant}
@@ -146,9 +140,29 @@ def was_masked(application: Application, trial: Trial, subject: Subject) -> bool
     return len(trial.fault.targets) > 1 and bool(cures) and cures.isdisjoint(application.affected(trial.fault, target))
 
 
-def may_have_been_idle(application: Application, trial: Trial, subject: Subject) -> bool:
-    """Return whether a call may be unused only because the same fault kept requests or jobs from its caller."""
-    is_unused = len(trial.fault.targets) > 1 and trial.fault.target_of(subject) in trial.unused
+def _with_gaps(application: Application, trial: Trial, subject: Subject) -> list[Requests]:
+    """Return the subject's clients that have missed a part of the fault."""
+    broken = {caller for service in trial.restarted for caller in application.callers_of(service)}
+    return [
+        requests
+        for requests in _reaching(application, trial, subject)
+        if requests.service not in broken and trial.gap_s(requests) > control_group.MAX_GAP_S
+        # A power cut has probes of its own, which judge the outage and outlast that of the API.
+        if requests.is_users or not trial.fault.cuts_power
+    ]
+
+
+def may_show_more_alone(application: Application, trial: Trial, subject: Subject) -> bool:
+    """Return whether the other targets of a fault may have kept it from testing the subject.
+
+    Together they may have taken the CPU from its clients, or have kept requests and jobs from a caller.
+    """
+    is_shared = len(trial.fault.targets) > 1
+    return is_shared and (bool(_with_gaps(application, trial, subject)) or _is_idle(application, trial, subject))
+
+
+def _is_idle(application: Application, trial: Trial, subject: Subject) -> bool:
+    is_unused = trial.fault.target_of(subject) in trial.unused
     is_fed = not application.services[subject.service].app.service or len(application.callers_of(subject.service)) > 1
     return is_unused and is_fed and not any(each.is_real for each in trial.of([subject.service]))
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import dataclasses
 from collections import Counter, defaultdict
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row
-from evenkeel.base.result.measurement import TRAFFIC_KIND, at_least_as_measured, measured_cell, worst_measurement
+from evenkeel.base.result.measurement import at_least_as_measured, measured_cell, worst_measurement
 from evenkeel.base.result.plan import (
     ADVICE,
     Invariant,
@@ -33,6 +33,7 @@ from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.checks.verdict import excused
 from evenkeel.chaos.prove import (
     advice,
+    attribution,
     comparison,
     control_group,
     coverage,
@@ -44,19 +45,19 @@ from evenkeel.chaos.prove import (
 )
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.diagnosis import diagnose
-from evenkeel.chaos.prove.model import Application, PlannedFault, own_target
+from evenkeel.chaos.prove.lost_work import Losses
+from evenkeel.chaos.prove.model import Application, Call, PlannedFault, own_target
 from evenkeel.chaos.prove.repetition import is_repeated_by_rollback
 from evenkeel.chaos.prove.scenarios import DNS, JUDGED_BY_SILENCE
 from evenkeel.chaos.prove.scene import Scene
 from evenkeel.chaos.prove.trial import Sighting, Trial
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
 
 MAX_ATTEMPTS = 3  # faults that have a subject's target as their only one
 NOT_REPEATED = "it did not repeat"
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
 UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
-_UNHEALTHY = {WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS}  # their back-off outlasts the fault
 _CAUSES_WITH_SYMPTOMS = {
     (WeaknessKind.READY_TOO_EARLY, WeaknessKind.FAILED_REQUESTS),
     (WeaknessKind.CUT_AT_SHUTDOWN, WeaknessKind.FAILED_REQUESTS),
@@ -87,8 +88,8 @@ class Findings:
     _unconfirmed: list[Weakness] = field(default_factory=list)
     _conclusions: list[Conclusion] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)  # of those, without their weaknesses
-    _served: dict[tuple[str, str], str] = field(default_factory=dict)
-    _not_needed_by: dict[tuple[str, str], frozenset[str]] = field(default_factory=dict)
+    _silenced: dict[tuple[str, str], Call] = field(default_factory=dict)  # with what their silence has shown
+    _losses: Losses = field(default_factory=Losses)
     _steady: set[str] = field(default_factory=set)  # services that have responded
     _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
     _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))  # targets, by their shared fault
@@ -99,7 +100,7 @@ class Findings:
     @property
     def experiments(self) -> list[Result]:
         """The result of each fault, with a check for each weakness that it has shown."""
-        judged = [(each, _verdict_of(each)) for each in self.weaknesses]
+        judged = [(each, _verdict_of(each)) for each in self._losses.merged(self.weaknesses)]
         judged += [(each, UNKNOWN) for each in self.unconfirmed()]
         return [
             conclusion.with_facts(
@@ -116,7 +117,12 @@ class Findings:
             for subject, sightings in self.suspected.items()
             for each in sightings
         ]
-        return [each for each in (*self._unconfirmed, *waiting) if self._known(each) is None]
+        return [
+            weakness
+            for weakness in (*self._unconfirmed, *waiting)
+            if self._known(weakness) is None
+            if not any(self._losses.explains(confirmed, weakness) for confirmed in self.weaknesses)
+        ]
 
     def plan_result(self, untested: list[Untested], notes: Sequence[str] = ()) -> PlanResult:
         """Return the outcome for the report."""
@@ -129,7 +135,7 @@ class Findings:
         return PlanResult(
             tested=list(self.tested.values()),
             untested=untested,
-            weaknesses=list(self.weaknesses),
+            weaknesses=self._losses.merged(self.weaknesses),
             unconfirmed=self.unconfirmed(untested),
             notes=list(notes),
         )
@@ -149,8 +155,8 @@ class Findings:
         calls = [
             dataclasses.replace(
                 call,
-                serves=self._served.get(call.ends, ""),
-                not_needed_by=self._not_needed_by.get(call.ends, frozenset()),
+                serves=self._silenced.get(call.ends, call).serves,
+                not_needed_by=self._silenced.get(call.ends, call).not_needed_by,
                 breaks_caller=call.ends in breaking,
             )
             for call in application.calls
@@ -197,13 +203,14 @@ class Findings:
         if result.interference and sightings:
             self._repeat_undisturbed(fault, shown, excused(result.interference).reason)
             return
-        shown = _with_explanations(shown, trial, sightings)
+        shown = attribution.with_explanations(shown, trial, sightings)
         is_news = shown.result().verdict is FAIL or any(self._known(each.weakness) is None for each in sightings)
         if is_news and (overload := control_group.overload(trial, application)):
             self._discard(fault, shown, f"the cluster was overloaded: {overload}")
             return
         self._keep(replace(shown, notes=(*shown.notes, *(each.check for each in outcomes))))
         self._add_cells(rows, outcomes)
+        self._losses.add(sightings)
         for subject in dict.fromkeys([*fault.subjects, *(each.subject for each in sightings)]):
             seen = [each for each in sightings if each.subject == subject]
             if subject in fault.subjects:
@@ -279,7 +286,7 @@ class Findings:
         seen: list[Sighting],
         cells: Sequence[CellOutcome],
     ) -> None:
-        if not seen and subject not in self.alone and coverage.may_have_been_idle(application, trial, subject):
+        if not seen and subject not in self.alone and coverage.may_show_more_alone(application, trial, subject):
             self.alone.add(subject)
             return
         is_harmless = all(sighting.weakness.is_advice for sighting in seen)
@@ -335,7 +342,7 @@ class Findings:
             return Untested(
                 subject, Omission.NOT_MEASURED, "the dependency came back before a new pod had time to start"
             )
-        if call.ends in self._served:
+        if call.ends in self._silenced:
             return None
         if reason := application.unavailable.get(Stage.SILENT):
             return Untested(subject, Omission.NOT_APPLICABLE, reason)
@@ -345,7 +352,7 @@ class Findings:
     def _doubt_about_isolation(self, application: Application, trial: Trial, subject: Subject) -> Untested | None:
         scene = Scene.of_call(trial, application, subject)
         has_failures = any(map(trial.failures, (*trial.of([scene.service]), *scene.own_clients)))
-        if not has_failures or application.call(subject).ends in self._not_needed_by:
+        if not has_failures or application.call(subject).ends in self._silenced:
             return None
         reason = "requests failed, and no silence has shown whether they need the dependency"
         return Untested(subject, Omission.NOT_MEASURED, reason)
@@ -413,8 +420,11 @@ class Findings:
     def _add_call(self, application: Application, trial: Trial, subject: Subject, *, is_measured: bool) -> None:
         call, scene = application.call(subject), Scene.of_call(trial, application, subject)
         served = needs.served(trial, call.caller)
-        self._not_needed_by[call.ends] = frozenset(requests.name for requests in needs.independent(scene))
-        self._served[call.ends] = served.label if served else ""
+        self._silenced[call.ends] = dataclasses.replace(
+            call,
+            serves=served.label if served else "",
+            not_needed_by=frozenset(requests.name for requests in needs.independent(scene)),
+        )
         if is_measured and (outcome := strengths.measure(scene)):
             self.calls[subject] = outcome
             self._conclusions[-1].measured.dependencies.append(outcome)
@@ -472,35 +482,3 @@ def _is_same(first: Weakness, second: Weakness) -> bool:
     is_dns_for_other = DNS in dependencies and "" not in dependencies and first.accepted_by == second.accepted_by
     is_same_place = first.service == second.service and (len(dependencies) == 1 or is_dns_for_other)
     return is_same_place and first.invariant is second.invariant and (len(kinds) == 1 or is_symptom)
-
-
-def _witnesses(sightings: Collection[Sighting]) -> set[tuple[str, str]]:
-    """Return the name of each client that has shown a weakness, with the service that it has called."""
-    return {(seen.requests.name, seen.requests.service or seen.weakness.service) for seen in sightings if seen.requests}
-
-
-def _with_service(target: Target, trial: Trial, sightings: Collection[Sighting]) -> Target:
-    """Return a user's client with its service, if only one fits."""
-    called = {service for name, service in _witnesses(sightings) if name == target.name}
-    candidates = called or {subject.service for subject in trial.fault.subjects if target.verdict in (PASS, FAIL)}
-    return replace(target, service=min(candidates)) if target.kind == TRAFFIC_KIND and len(candidates) == 1 else target
-
-
-def _shows_weakness(target: Target, sightings: Collection[Sighting]) -> bool:
-    """A sighting names one client, but the service's other clients fail for the same reason."""
-    return any(
-        name == target.name or (target.failed > 0 and service == target.service)
-        for name, service in _witnesses(sightings)
-    )
-
-
-def _with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Sighting]) -> Conclusion:
-    """Record which failures of a fault its trial explains."""
-    if not shown.record.proven and len(trial.unused) == len(trial.fault.targets):
-        return shown.with_facts(not_applicable=coverage.NO_LOOKUP if trial.fault.kind is Stage.DNS else coverage.UNUSED)
-    lasts = any(each.weakness.kind in _UNHEALTHY or each.lasts for each in sightings)
-    targets = [_with_service(target, trial, sightings) for target in shown.measured.targets]
-    targets = [replace(target, shows_weakness=_shows_weakness(target, sightings)) for target in targets]
-    shown = replace(shown, measured=replace(shown.measured, targets=targets))
-    was_rolled_back = shown.measured.healed is not None
-    return shown.with_facts(has_explained_outages=bool(sightings), has_explained_health=lasts and was_rolled_back)

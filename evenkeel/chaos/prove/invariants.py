@@ -217,7 +217,18 @@ def integrity(scene: Scene) -> Iterator[Sighting]:
         is_near = blamed[0] in scene.application.callers_of(scene.service)
         if (evidence := _wrong_work(trial, journey)) and is_near and not is_traced:
             evidence += f"; they did after a restart of {blamed[0]}" if journey.name in trial.corrected_by else ""
-            yield scene.sighting(Invariant.INTEGRITY, Kind.WORK_LOST, evidence, journey, blamed, is_faint=False)
+            sighting = scene.sighting(Invariant.INTEGRITY, Kind.WORK_LOST, evidence, journey, blamed)
+            yield replace(sighting, is_faint=False, accepted_without=_accepted_without(scene, journey))
+
+
+def _accepted_without(scene: Scene, journey: Requests) -> str:
+    """Return the service that the fault took away, unless work went wrong that had been accepted before the fault."""
+    trial = scene.trial
+    if trial.fault.procedure.hits is Hits.CALL:
+        return scene.dependency
+    first_lost_at = trial.work[journey.name].first_lost_at
+    is_only_new_work = first_lost_at is not None and first_lost_at >= trial.injected - PROPAGATION_S
+    return scene.service if is_only_new_work else ""
 
 
 def _wrong_work(trial: Trial, journey: Requests) -> str:

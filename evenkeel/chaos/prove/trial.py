@@ -230,6 +230,7 @@ class Sighting:
     error: str = ""  # their most frequent one
     lasts: bool = False  # they kept failing
     is_stalled: bool = False  # the journey's calls succeed, but its new work is not done either
+    accepted_without: str = ""  # the service during whose outage all of the wrong work was accepted, if there is one
     is_advice: bool = False  # it is a design choice, which has harmed no request beyond the fault itself
     is_faint: bool = False  # so few failed that its repetition needs a longer baseline
     rivals: frozenset[str] = frozenset()  # the other targets of the same fault that may be to blame

@@ -301,6 +301,18 @@ def test_a_gap_in_the_measurement_is_no_pass(record: Callable[[PlannedFault], Tr
     assert ([each.omission for each in run.untested], run.exit_code) == ([Omission.NOT_MEASURED], 5)
 
 
+def test_a_shared_fault_that_left_a_gap_is_repeated_for_each_service_alone() -> None:
+    names = WEB, "shop/blog"
+
+    def record(planned: PlannedFault) -> Trial:
+        stalls = [(3, 5)] if len(planned.targets) > 1 else []
+        return trial(planned, *(requests(name, stalls=stalls) for name in names))
+
+    shop = application(*(service(name, cell(Scenario.POD)) for name in names))
+    run = Rehearsal(shop, Scenario.POD).run(record)
+    assert ([len(planned.targets) for planned in run.faults], run.untested, run.exit_code) == ([2, 1, 1], [], 0)
+
+
 def test_a_journey_that_never_recovers_is_a_weakness_although_all_probes_succeed() -> None:
     run = Rehearsal(application(service(WEB, cell(Scenario.POD))), Scenario.POD)
     assert kinds(run.run(shows(requests(WEB), journey(Failing(1))))) == ([WeaknessKind.NO_RECOVERY], [])

@@ -87,12 +87,14 @@ class Journey:
         """
         with self._lock:
             oldest = min((ended for ended, _ in self._checks if ended >= since), default=math.inf)
-        return settling.settle(self.checks(since, until), self.schedule.timeout_s, patience_s, oldest)
+            due = [(ended, check) for ended, check in self._checks if since <= ended <= until]
+        checks, ends = [check for _, check in due], [ended for ended, _ in due]
+        return settling.settle(checks, self.schedule.timeout_s, patience_s, oldest, ends)
 
-    def checks(self, since: float, until: float = math.inf) -> list[Check]:
-        """Return the checks of the calls that ended in that period."""
+    def checks(self, since: float) -> list[Check]:
+        """Return the checks of the calls that have ended since that time."""
         with self._lock:
-            return [check for ended, check in self._checks if since <= ended <= until]
+            return [check for ended, check in self._checks if since <= ended]
 
     def forget(self, before: float) -> None:
         """Drop the checks of the calls that ended before that time."""

@@ -34,6 +34,7 @@ class Settlement(NamedTuple):
     lost: int  # of those, the ones whose check does not hold
     problem: str
     failure: str = ""  # what a check that does not hold has raised, redacted
+    first_lost_at: float | None = None  # when the first of the lost calls had ended, on the monotonic clock
 
 
 class _Answer(NamedTuple):
@@ -42,10 +43,12 @@ class _Answer(NamedTuple):
     has_relapsed: bool = False  # it has failed after it had held
 
 
-def settle(checks: Sequence[Check], timeout_s: float, patience_s: float, since: float = math.inf) -> Settlement:
+def settle(
+    checks: Sequence[Check], timeout_s: float, patience_s: float, since: float = math.inf, ends: Sequence[float] = ()
+) -> Settlement:
     """Retry the checks until all have held, or until none has begun to hold for `patience_s` seconds.
 
-    They may have kept connections open `since` that time.
+    They may have kept connections open `since` that time. `ends` has the time at which each was returned.
     """
     progressed = time.monotonic()
     deadline = progressed + (MAX_PATIENCES * patience_s or timeout_s)
@@ -79,7 +82,8 @@ def settle(checks: Sequence[Check], timeout_s: float, patience_s: float, since: 
     elif pending and time.monotonic() - progressed < patience_s:
         problem = f"{len(pending)} of {len(checks)} checks did not hold yet, but the backlog was still draining"
     failure = next((answers[index].failure for index in pending if index in answers), "")
-    return Settlement(len(checks), lost, problem, failure)
+    first_lost_at = min((end for index, end in enumerate(ends) if index in pending and index in answers), default=None)
+    return Settlement(len(checks), lost, problem, failure, first_lost_at)
 
 
 def _confirmed(evaluate: Callable[[], _Answer | str], earlier: _Answer | None) -> _Answer | str:

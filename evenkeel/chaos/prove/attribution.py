@@ -1,0 +1,48 @@
+"""Marks the failures in a fault's result that a weakness accounts for, so that the report shows each only once."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.measurement import TRAFFIC_KIND
+from evenkeel.base.result.plan import Stage, WeaknessKind
+from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.prove import coverage
+from evenkeel.chaos.prove.trial import Sighting, Trial
+from evenkeel.chaos.result import FAIL, PASS, Target
+
+_UNHEALTHY = {WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS}  # their back-off outlasts the fault
+
+
+def with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Sighting]) -> Conclusion:
+    """Record which failures of a fault its trial explains."""
+    if not shown.record.proven and len(trial.unused) == len(trial.fault.targets):
+        return shown.with_facts(not_applicable=coverage.NO_LOOKUP if trial.fault.kind is Stage.DNS else coverage.UNUSED)
+    lasts = any(each.weakness.kind in _UNHEALTHY or each.lasts for each in sightings)
+    targets = [_with_service(target, trial, sightings) for target in shown.measured.targets]
+    targets = [replace(target, shows_weakness=_shows_weakness(target, sightings)) for target in targets]
+    shown = replace(shown, measured=replace(shown.measured, targets=targets))
+    was_rolled_back = shown.measured.healed is not None
+    return shown.with_facts(has_explained_outages=bool(sightings), has_explained_health=lasts and was_rolled_back)
+
+
+def _witnesses(sightings: Collection[Sighting]) -> set[tuple[str, str]]:
+    """Return the name of each client that has shown a weakness, with the service that it has called."""
+    return {(seen.requests.name, seen.requests.service or seen.weakness.service) for seen in sightings if seen.requests}
+
+
+def _with_service(target: Target, trial: Trial, sightings: Collection[Sighting]) -> Target:
+    """Return a user's client with its service, if only one fits."""
+    called = {service for name, service in _witnesses(sightings) if name == target.name}
+    candidates = called or {subject.service for subject in trial.fault.subjects if target.verdict in (PASS, FAIL)}
+    return replace(target, service=min(candidates)) if target.kind == TRAFFIC_KIND and len(candidates) == 1 else target
+
+
+def _shows_weakness(target: Target, sightings: Collection[Sighting]) -> bool:
+    """A sighting names one client, but the service's other clients fail for the same reason."""
+    return any(
+        name == target.name or (target.failed > 0 and service == target.service)
+        for name, service in _witnesses(sightings)
+    )
