@@ -64,7 +64,9 @@ def omission(
     ]
     if subject.stage is Stage.AWAY_AT_START and _stayed_reachable(application, trial, subject):
         reasons.append("the dependency still responded when the new pod started")
-    reasons += [f"{each.name} was not measured throughout the fault" for each in _with_gaps(application, trial, subject)]
+    reasons += [
+        f"{each.name} was not measured throughout the fault" for each in _with_gaps(application, trial, subject)
+    ]
     reasons += _ended_by_rollback(trial) if trial.fault.hits_nodes else ()
     reasons += _relay_gaps(trial, relevant, application.limit_s(subject.service, subject.kind))
     unrelated = {requests.name for requests in trial.requests} - {requests.name for requests in relevant}

@@ -7,7 +7,6 @@ from collections.abc import Mapping
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
 from evenkeel.chaos.prove.lost_work import Losses
