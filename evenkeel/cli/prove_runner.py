@@ -95,22 +95,17 @@ def measure(plan_run: PlanRun, writer: RunWriter) -> tuple[int, str]:
     return exit_status(planned, writer.run.experiments, problems, named=bool(scope.columns), interrupted=interrupted)
 
 
-def _namespace_prefix(plan_run: PlanRun) -> str:
-    first, *others = plan_run.scope.home_namespaces
-    return "" if others else f"{first}/"
-
-
 def _gap_lines(plan_run: PlanRun) -> str:
     return prove_text.gap_section(plan_run.observations.gaps if plan_run.observations else [])
 
 
 def _show_plan(plan_run: PlanRun) -> None:
-    text = prove_text.plan_text(plan_run.plan, plan_run.dry_runs(), plan_run.scope.name, _namespace_prefix(plan_run))
+    text = prove_text.plan_text(plan_run.plan, plan_run.dry_runs(), plan_run.scope.name, plan_run.scope.prefix)
     _echo(text + _gap_lines(plan_run) + "\n")
     if advice := plan_run.isolation_advice():
         _echo(advice + "\n")
     if plan_run.plan.faults and (
-        lines := services.untested_lines(plan_run.services(expected=True), _namespace_prefix(plan_run))
+        lines := services.untested_lines(plan_run.services(expected=True), plan_run.scope.prefix)
     ):
         _echo("\n  ".join(["Responses before any fault:", *lines]) + "\n")
 
@@ -118,7 +113,7 @@ def _show_plan(plan_run: PlanRun) -> None:
 def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
     done = len(plan_run.findings.experiments)
     total = done + len(plan_run.plan.faults)
-    action = describe_action(fault.kind, fault.targets, _namespace_prefix(plan_run))
+    action = describe_action(fault.kind, fault.targets, plan_run.scope.prefix)
     again = "" if plan_run.findings.suspected.keys().isdisjoint(fault.subjects) else " (repeated)"
     remaining = format_estimate(plan_run.plan.seconds)
     print_stderr(wrap_to_terminal(f"Fault {done + 1} of {total}, {remaining} to go: {action}{again}"))
@@ -156,7 +151,7 @@ def _conclude(plan_run: PlanRun, writer: RunWriter, code: int, reason: str) -> i
         writer.finish(model.State.INTERRUPTED if code == EXIT_INTERRUPTED else model.State.FINISHED, code)
     if plan_run.scope.service:
         _echo(prove_text.service_summary(findings.cells))
-    _echo(prove_text.summary(writer.run, _namespace_prefix(plan_run)) + "\n")
+    _echo(prove_text.summary(writer.run, plan_run.scope.prefix) + "\n")
     if advice := services.policy_advice(writer.run.services):
         typer.echo(advice + "\n")
     for problem in writer.run.problems:

@@ -40,7 +40,7 @@ CAVEATS = {
     Caveat.PROBE_NOT_AWAITED: "A silence ended before a liveness or readiness probe could have failed: {}.",
     Caveat.SHARED_PORT: "External addresses with one port may be one host, so they were disturbed together: {}.",
     Caveat.RELAY_INTERRUPTED: "The relay was interrupted, so for some seconds only probes measured: {}.",
-    Caveat.NO_CRASH: "Killed pods got SIGTERM. To test a crash, use --scenario crash.",
+    Caveat.NO_CRASH: "A killed pod gets SIGTERM, and no crash (--scenario crash) was tested for {}.",
     Caveat.NO_OVERLAP: "A journey through {} is a test, or fails if its calls overlap, so they did not.",
 }
 NOTE_WIDTH = 145  # two lines

@@ -1,4 +1,4 @@
-"""Collects what the faults of a run have shown. A weakness counts only once its fault, alone, has shown it again."""
+"""Collects what the faults of a run have shown. A weakness counts only once it has been seen again."""
 
 from __future__ import annotations
 
@@ -247,11 +247,22 @@ class Findings:
                 self._confirm(application, sighting)
             elif sighting.weakness.is_excused:
                 self._confirm(application, sighting)  # if it did not repeat, a known weakness would end in a doubt
+            elif earlier := self._earlier_damage(sighting):
+                self._confirm(application, _as_intermittent(sighting, earlier))
             elif self._attempts[subject] < MAX_ATTEMPTS:
                 self.suspected.setdefault(subject, []).append(sighting)
                 self.alone.add(subject)
             else:
                 self._unconfirmed.append(replace(sighting.weakness, doubt="only the last repetition showed it"))
+
+    def _earlier_damage(self, sighting: Sighting) -> Weakness | None:
+        """Return the same lasting damage from an earlier fault, whose own repetition did not confirm it.
+
+        Failed requests are not confirmed in this way, because two shared faults may each have slowed the cluster down.
+        """
+        if sighting.rivals or sighting.weakness.invariant not in (Invariant.RECOVERY, Invariant.INTEGRITY):
+            return None
+        return next((earlier for earlier in self._unconfirmed if _is_same(earlier, sighting.weakness)), None)
 
     def _with_acceptance(self, application: Application, sighting: Sighting) -> Sighting:
         weakness, labels = sighting.weakness, application.services[sighting.weakness.service].labels
@@ -374,7 +385,7 @@ class Findings:
         for call in self.with_lessons(application).calls:
             for abrupt in map(call.subject, (application.loss_stage(call), Stage.LOST_RESPONSES)):
                 if call.breaks_caller and self.pending([abrupt]) and abrupt not in self.suspected:
-                    reason = "it does not even recover from an orderly loss; fix that first"
+                    reason = "it already stays broken after another fault on that dependency; fix that first"
                     self.unmeasured[abrupt] = Untested(abrupt, Omission.UNSUPPORTED, reason)
 
     def give_up(self, subject: Subject, reason: str) -> None:
@@ -447,6 +458,15 @@ def _with_one_culprit(sightings: Sequence[Sighting]) -> list[Sighting]:
             weakness = first.setdefault(sighting.requests.name, weakness)
         merged.append(dataclasses.replace(sighting, weakness=weakness))
     return merged
+
+
+def _as_intermittent(sighting: Sighting, earlier: Weakness) -> Sighting:
+    weakness = replace(
+        sighting.weakness,
+        experiments=sorted({*earlier.experiments, *sighting.weakness.experiments}),
+        evidence=f"{sighting.weakness.evidence}; it does not happen in every such fault",
+    )
+    return dataclasses.replace(sighting, weakness=weakness, is_intermittent=True)
 
 
 def _needs_no_repetition(sighting: Sighting) -> bool:

@@ -178,7 +178,8 @@ def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Sig
     trial = scene.trial
     for journey in (requests for requests in trial.requests if trial.resumed.get(requests.name) == service):
         invariant, kind, blamed = Invariant.RECOVERY, Kind.NO_RECOVERY, (service, dependency)
-        if journey.is_failing:
+        is_down = _is_down(trial, journey)
+        if is_down:
             symptom = _still_failing(trial, journey)
         elif wrong := _wrong_work(trial, journey):
             invariant, kind, blamed = Invariant.INTEGRITY, Kind.WORK_LOST, (service, "")
@@ -187,7 +188,12 @@ def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Sig
             symptom = f"even new work of {journey.name} was not done after the fault was over"
         sighting = scene.sighting(invariant, kind, f"{symptom}; a restart of {service} cured it", journey, blamed)
         rivals = sighting.rivals & scene.application.suspects(trial.fault, service)
-        yield replace(sighting, lasts=journey.is_failing, is_stalled=not journey.is_failing, rivals=rivals)
+        yield replace(sighting, lasts=is_down, is_stalled=not is_down, rivals=rivals)
+
+
+def _is_down(trial: Trial, journey: Requests) -> bool:
+    """Return whether the journey's calls kept failing, and the repair of a broken service did not end that."""
+    return journey.is_failing and journey.name not in trial.stalled
 
 
 def _broken_journeys(scene: Scene) -> Iterator[Sighting]:
@@ -212,7 +218,7 @@ def integrity(scene: Scene) -> Iterator[Sighting]:
     """What a journey had accepted is still right after a fault, by the journey's own check."""
     trial = scene.trial
     for journey in scene.own_clients:
-        is_traced = journey.name in trial.resumed and not journey.is_failing  # by `recovery`, to the cured service
+        is_traced = journey.name in trial.resumed and not _is_down(trial, journey)  # by `recovery`
         blamed = trial.corrected_by.get(journey.name, scene.service), ""
         is_near = blamed[0] in scene.application.callers_of(scene.service)
         if (evidence := _wrong_work(trial, journey)) and is_near and not is_traced:

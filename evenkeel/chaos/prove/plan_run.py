@@ -392,9 +392,8 @@ class PlanRun:
         """Describe the latest fault, before which `known` weaknesses were confirmed."""
 
         def shown_now(weaknesses: Iterable[Weakness]) -> str:
-            return ", ".join(
-                f"{each.kind} in {each.service}" for each in weaknesses if len(results) - 1 in each.experiments
-            )
+            shown = (weakness for weakness in weaknesses if len(results) - 1 in weakness.experiments)
+            return ", ".join(f"{each.kind} in {each.service.removeprefix(self.scope.prefix)}" for each in shown)
 
         suspected = (each.weakness for sightings in self.findings.suspected.values() for each in sightings)
         shown = {

@@ -87,18 +87,22 @@ class Repairer:
         undisturbed_since = self.undisturbed_since
         revived, dead = ({}, set[str]()) if is_overloaded else self._revive(application, trial)
         may_have_lost |= self.undisturbed_since > undisturbed_since
-        work, resumed = self._settle(application, trial)
+        # A journey may have had nothing accepted during the fault. Only new work shows that its worker is stuck.
+        until = self.traffic.await_new_work(max(trial.healthy, self.undisturbed_since))
+        work, resumed = self._settle(application, trial, until)
         if may_have_lost:
             work |= {name: each._replace(lost=0, problem=LOST_BY_RESTART) for name, each in work.items() if each.lost}
         given_up = dead | self.stalled
         self.traffic.given_up |= given_up
         losing = {name for name, settlement in work.items() if settlement.lost and not settlement.problem}
         is_judged = Invariant.INTEGRITY in trial.fault.procedure.invariants and not is_overloaded
+        unexplained = losing - resumed.keys() - given_up
         return replace(
             trial,
             work=work,
             resumed=revived | resumed,
-            corrected_by=self._correct(application, trial, losing - resumed.keys() - given_up) if is_judged else {},
+            stalled=sorted(resumed.keys() - revived.keys()),
+            corrected_by=self._correct(application, trial, unexplained, until) if is_judged else {},
             incurable=[*trial.incurable, *sorted(given_up & self._searched_in_vain)],
         )
 
@@ -140,11 +144,13 @@ class Repairer:
             cured[name] = left - self.traffic.failing()
         return cured
 
-    def _settle(self, application: Application, trial: Trial) -> tuple[dict[str, Settlement], dict[str, str]]:
-        """Return what has become of each journey's work, and whose restart has resumed a stalled one."""
+    def _settle(
+        self, application: Application, trial: Trial, until: float
+    ) -> tuple[dict[str, Settlement], dict[str, str]]:
+        """Return what has become of each journey's work `until` then, and whose restart has resumed a stalled one."""
         # No fault hits the services of a stalled journey any more, if they are known.
         work = {name: Settlement(0, 0, STALLED) for name in self.stalled if not self.traffic.entries(name)}
-        work |= self.traffic.settle(trial.healthy, {*self.stalled, *self.traffic.given_up})
+        work |= self.traffic.settle(until, {*self.stalled, *self.traffic.given_up})
         losing = {name: each for name, each in work.items() if each.lost and not each.problem}
         samples = {name: ceil(EXPECTED_LOSSES * each.accepted / each.lost) for name, each in losing.items()}
         # The sample's work stays, so that the next fault has something stored that it can lose.
@@ -156,11 +162,11 @@ class Repairer:
         resumed, incurable = self._search_cure(application, trial, stalled(samples), stalled)
         self.stalled |= incurable
         if resumed:  # what had only been waiting is done by now
-            again = self.traffic.settle_again(resumed, trial.healthy)
+            again = self.traffic.settle_again(resumed, until)
             work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
         return work, resumed
 
-    def _correct(self, application: Application, trial: Trial, losing: set[str]) -> dict[str, str]:
+    def _correct(self, application: Application, trial: Trial, losing: set[str], until: float) -> dict[str, str]:
         """Return, by journey, the caller whose restart makes the failed checks hold, as if its cache was stale."""
         corrected: dict[str, str] = {}
         hit = {name for target in trial.fault.targets for name in application.origins(trial.fault, target)}
@@ -170,7 +176,7 @@ class Repairer:
             left = losing - corrected.keys()
             journeys = {journey for journey in left if application.may_need(self.traffic.entries(journey), [name])}
             if journeys and attempt not in self._no_correction and self._try_restart(application, name):
-                again = self.traffic.settle_again(journeys, trial.healthy)
+                again = self.traffic.settle_again(journeys, until)
                 corrected |= {journey: name for journey, work in again.items() if not (work.lost or work.problem)}
                 if name not in corrected.values():
                     self._no_correction.add(attempt)

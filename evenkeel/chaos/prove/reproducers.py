@@ -26,6 +26,7 @@ FOLDER = "tests"
 WIDTH = 100
 MIN_RECOVERY_TIMEOUT_S = 300.0
 RACE_ROUNDS = 3
+INTERMITTENT_ROUNDS = 5
 _RACES = (Kind.CUT_AT_SHUTDOWN, Kind.FAILED_REQUESTS, Kind.READY_TOO_EARLY)
 CLIENT = "client"
 _RESTARTS = (Kind.COUPLED_LIVENESS, Kind.RESTARTS)
@@ -140,6 +141,8 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
     lines += after
     if sighting.is_faint and sighting.weakness.kind in _RACES and sighting.subject.scenario is Scenario.ROLLOUT:
         lines = [f"for _ in range({RACE_ROUNDS}):  # one rollout may not show this rare failure", *_indented(lines)]
+    elif sighting.is_intermittent:
+        lines = [f"for _ in range({INTERMITTENT_ROUNDS}):  # not every such fault shows it", *_indented(lines)]
     if _is_restart_of_other(sighting):
         lines.insert(0, f"restarts = {_call('restarts', _app(application.services[sighting.weakness.service]))}")
     for reference, name in _journeys(sighting).items():

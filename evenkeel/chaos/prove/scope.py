@@ -43,6 +43,12 @@ class Scope:
         return self.namespaces or [self.service.partition("/")[0]]
 
     @property
+    def prefix(self) -> str:
+        """What the terminal leaves out of names: `NAMESPACE/` if there is only one."""
+        first, *others = self.home_namespaces
+        return "" if others else f"{first}/"
+
+    @property
     def stays_inside(self) -> bool:
         """Whether its scenarios need no access beyond the namespace."""
         return bool(self.columns) and NAMESPACED_COLUMNS.issuperset(self.columns)

@@ -41,6 +41,7 @@ from evenkeel.kube.rest import Rest, resource_path
 POLL_S = 0.5
 MAX_LAG_S = 5.0  # a probe pod whose log is older is replaced
 SAMPLE_TIMEOUT_S = 30.0
+NEW_CALLS = 2
 RECHECK_PATIENCE_S = 8.0
 DNS = replace(routes.DNS_TARGET, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
 
@@ -330,6 +331,13 @@ class Traffic:
         wait_until(lambda: not unsteady(), timeout_s)
         return unsteady()
 
+    def await_new_work(self, since: float) -> float:
+        """Wait until each working journey has had a few calls accepted since that time, and return when that was."""
+        failing = {requests.name for requests in self.requests() if requests.is_failing}
+        journeys = [journey for journey in self._journeys if journey.accepted() and journey.name not in failing]
+        wait_until(lambda: all(len(journey.accepted(since)) >= NEW_CALLS for journey in journeys), SAMPLE_TIMEOUT_S)
+        return max((ended for journey in journeys for ended in journey.accepted(since)[:NEW_CALLS]), default=since)
+
     def settle(self, until: float, skipped: Collection[str]) -> dict[str, Settlement]:
         """Check the work that each journey had accepted by that time, and since `forget_work`."""
         return {each.name: each.settle(until) for each in self._journeys if each.name not in skipped}
@@ -349,7 +357,7 @@ class Traffic:
         """Wait for so many new calls of each named journey, and return those whose work is not seen to be done."""
         since = time.monotonic()
         journeys = [each for each in self._journeys if each.name in samples]
-        wait_until(lambda: all(len(each.checks(since)) >= samples[each.name] for each in journeys), SAMPLE_TIMEOUT_S)
+        wait_until(lambda: all(len(each.accepted(since)) >= samples[each.name] for each in journeys), SAMPLE_TIMEOUT_S)
         new = {each.name: each.settle(time.monotonic(), since=since) for each in journeys}
         return {name for name, work in new.items() if work.lost or work.problem or not work.accepted}
 

@@ -161,6 +161,7 @@ class Trial:
     cured_by: Mapping[str, str] = field(default_factory=dict)  # for the others, the service whose restart helped
     work: Mapping[str, Settlement] = field(default_factory=dict)  # by the name of a journey
     resumed: Mapping[str, str] = field(default_factory=dict)  # by broken journey, the service whose restart cured it
+    stalled: Collection[str] = ()  # those of them whose calls had succeeded again before, while their work was not done
     corrected_by: Mapping[str, str] = field(default_factory=dict)  # by journey, whose restart made its checks hold
     liveness_kills: Mapping[str, int] = field(default_factory=dict)  # by the UID of a pod
     unused: Collection[str] = ()  # the targets of a fault on calls that had no packet
@@ -233,6 +234,7 @@ class Sighting:
     accepted_without: str = ""  # the service during whose outage all of the wrong work was accepted, if there is one
     is_advice: bool = False  # it is a design choice, which has harmed no request beyond the fault itself
     is_faint: bool = False  # so few failed that its repetition needs a longer baseline
+    is_intermittent: bool = False  # two faults have shown it, but one between them has not
     rivals: frozenset[str] = frozenset()  # the other targets of the same fault that may be to blame
     journeys: Sequence[str] = ()  # PATH::NAME of those that may need the fault's target
     bursts: Sequence[str] = ()  # those of them whose calls overlapped

@@ -83,6 +83,23 @@ def test_a_weakness_that_was_seen_once_is_no_failure_and_no_pass(time_for: int) 
     assert (kinds(run), run.exit_code) == (([], [WeaknessKind.FAILED_REQUESTS]), 5)
 
 
+@pytest.mark.parametrize("is_lasting", [True, False])
+def test_only_lasting_damage_is_confirmed_by_another_fault_after_it_did_not_repeat(is_lasting: bool) -> None:
+    shop = application(service(WEB, cell(ROLLOUT), cell(Scenario.DRAIN), replicas=2))
+    is_harmed = iter([True, False, True, False])
+
+    def record(planned: PlannedFault) -> Trial:
+        if not next(is_harmed):
+            return trial(planned, requests(WEB), journey(), work={"buy": Settlement(19, 0, "")})
+        if is_lasting:
+            return trial(planned, requests(WEB), journey(), work={"buy": Settlement(19, 4, "")})
+        return trial(planned, requests(WEB, BLIP), journey())
+
+    run = Rehearsal(shop, ROLLOUT, Scenario.POD if is_lasting else Scenario.DRAIN).run(record)
+    confirmed = [(weakness.kind, weakness.experiments) for weakness in run.findings.weaknesses]
+    assert (confirmed, run.exit_code) == (([(WeaknessKind.WORK_LOST, [0, 2])], 1) if is_lasting else ([], 5))
+
+
 def test_a_symptom_confirms_the_cause_that_was_seen_before() -> None:
     pods = [new_pod(WEB, 5), old_pod(WEB, deleted=5.1, exited=8)]
     periods = iter([Failing(5, 14), BLIP])
@@ -189,8 +206,7 @@ def test_calls_that_overloaded_the_cluster_together_are_not_disturbed_together_a
 def own_notes(run: Rehearsal) -> list[str]:
     """Return the run's notes, except the required one on SIGTERM."""
     notes = prove_text.notes(run.findings, [])
-    notes.remove(prove_text.CAVEATS[Caveat.NO_CRASH])
-    return notes
+    return [note for note in notes if not note.startswith(prove_text.CAVEATS[Caveat.NO_CRASH].partition("{}")[0])]
 
 
 @pytest.mark.parametrize(("hit", "chain"), [(WEB, []), (DB, [DB])])

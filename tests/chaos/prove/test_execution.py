@@ -128,6 +128,36 @@ def test_work_that_stays_undone_is_cured_or_given_up_so_that_no_later_fault_is_b
     assert running.repairer.stalled == ({"buy"} if cure == "nothing" else set())
 
 
+def test_a_stuck_worker_is_found_although_no_work_was_accepted_during_the_fault(restarted: list[str]) -> None:
+    running, traffic = executor(requests(WEB), journey(Failing(1, 20)))
+    killed = trial(KILL, *traffic.requests())
+    traffic.await_new_work = lambda since: since + 1
+    traffic.settle = lambda until, _: {"buy": Settlement(9, 2 if until > killed.healthy else 0, "")}
+    traffic.settle_again = lambda *_: {"buy": Settlement(9, 0, "")}
+    traffic.stalled = lambda journeys: set() if restarted else set(journeys)
+    recorded = running.repair(SHOP, killed)
+    assert recorded is not None
+    assert (recorded.resumed, recorded.stalled) == ({"buy": WEB}, ["buy"])
+
+
+def test_a_stuck_worker_is_shown_by_its_work_although_a_broken_service_has_failed_the_same_journey() -> None:
+    shop = application(*map(service, (WEB, API, DB)), calls=f"{WEB}>{DB} {API}>{DB}")
+    repairs: dict[str, Any] = {"restarted": {WEB: True}, "resumed": {"buy": API}, "stalled": ["buy"]}
+    killed = trial(KILL, requests(WEB, Failing(1)), journey(Failing(1)), failing=[WEB], **repairs)
+    assert {seen.weakness.service: seen.is_stalled for seen in diagnose(killed, shop)} == {WEB: False, API: True}
+
+
+def test_only_the_first_new_calls_of_journeys_that_work_are_awaited() -> None:
+    def accepting(name: str, *ends: float) -> MagicMock:
+        client = MagicMock(accepted=lambda since=0: [ended for ended in ends if ended >= since])
+        client.name = name
+        return client
+
+    journeys = [accepting("buy", 1), accepting("sell", 1, 31, 32, 33), accepting("without checks")]
+    traffic = MagicMock(_journeys=journeys, requests=lambda: [journey(Failing(1))])
+    assert Traffic.await_new_work(traffic, 30) == 32
+
+
 def test_work_that_is_right_again_after_the_restart_of_a_caller_is_blamed_on_that(restarted: list[str]) -> None:
     running, traffic = executor(requests(WEB), journey())
     traffic.settle.return_value = {"buy": Settlement(19, 4, "")}

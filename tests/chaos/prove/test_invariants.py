@@ -218,7 +218,8 @@ def test_an_accepted_weakness_in_a_rollout_does_not_hide_a_service_that_stays_do
 @pytest.mark.parametrize(("kinds", "is_noted"), [([Scenario.POD], True), ([Scenario.POD, Stage.CRASH], False)])
 def test_a_run_without_crashes_says_so(kinds: list[Any], is_noted: bool) -> None:
     run = Rehearsal(SHOP, *kinds).run(lambda planned: trial(planned, *map(requests, SHOP.services)))
-    assert (prove_text.CAVEATS[Caveat.NO_CRASH] in prove_text.notes(run.findings, [])) is is_noted
+    note = prove_text.CAVEATS[Caveat.NO_CRASH].format(", ".join(sorted(SHOP.services)))
+    assert (note in prove_text.notes(run.findings, [])) is is_noted
 
 
 def test_failures_under_load_are_no_pass_without_a_silence_that_tells_who_needs_the_dependency() -> None:

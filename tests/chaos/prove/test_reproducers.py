@@ -102,6 +102,12 @@ def test_a_rollout_in_which_few_requests_fail_is_tried_several_times(is_faint: b
     assert any(isinstance(node, ast.For) for node in ast.walk(tree)) is is_faint
 
 
+def test_a_fault_that_does_not_always_show_the_damage_is_tried_several_times() -> None:
+    text = source(WeaknessKind.NO_RECOVERY, Stage.GONE, requests=PAGE, lasts=True, is_intermittent=True)
+    [loop] = [ast.unparse(node) for node in ast.walk(ast.parse(text)) if isinstance(node, ast.For)]
+    assert ("chaos.fault" in loop, "eventually" in loop) == (True, True)
+
+
 def test_a_silence_lasts_well_beyond_the_time_that_it_took_to_harm_a_pod() -> None:
     silence = trial(fault(Stage.SILENT, f"{WEB}>{DB}"), PAGE, pods=[old_pod(WEB, unready=[24])])
     [sighting] = diagnose(silence, SHOP)

@@ -91,10 +91,10 @@ class Journey:
         checks, ends = [check for _, check in due], [ended for ended, _ in due]
         return settling.settle(checks, self.schedule.timeout_s, patience_s, oldest, ends)
 
-    def checks(self, since: float) -> list[Check]:
-        """Return the checks of the calls that have ended since that time."""
+    def accepted(self, since: float = -math.inf) -> list[float]:
+        """Return, in order, when each call has ended that has returned a check since that time."""
         with self._lock:
-            return [check for ended, check in self._checks if since <= ended]
+            return sorted(ended for ended, _ in self._checks if since <= ended)
 
     def forget(self, before: float) -> None:
         """Drop the checks of the calls that ended before that time."""
