@@ -1,10 +1,11 @@
 """Time `evenkeel prove` on applications that reproduce public incidents, and check that its runs agree.
 
-    python benchmarks/prove.py [--runs 2] [CASE ...]
+    python benchmarks/prove.py [--runs 2] [--alone] [CASE ...]
 
 It needs a lab that is up. Each run installs the broken variants anew. A fault's overhead is the time from the end of
 the previous fault until its injection: the watch for late damage, any restart, the planning and the baseline. The exit
-code is 1 if the runs confirmed different weaknesses.
+code is 1 if the runs confirmed different weaknesses. With `--alone`, each case also gets a run of its own, and those
+runs together must confirm the same.
 """
 
 from __future__ import annotations
@@ -53,31 +54,37 @@ def overheads_s(experiments: Sequence[Experiment]) -> list[float]:
     ]
 
 
+def measure(lab: Lab, cases: Sequence[str], directory: Path) -> set[tuple[str, str, str]]:
+    """Run `prove` on the broken variants, print its row, and return the confirmed weaknesses."""
+    with incidents.installed(lab, cases, "broken"):
+        started = time.monotonic()
+        proof = proving.prove(directory, cases)
+        seconds = time.monotonic() - started
+    overheads = overheads_s(proof.run.experiments)
+    confirmed = ", ".join(f"{kind} in {service}" for kind, service, _ in sorted(proof.confirmed))
+    print(
+        f"| {directory.name} | {seconds:.0f} s | {seconds / planned_s(proof.output):.1f} "
+        f"| {len(proof.run.experiments)} | {median(overheads):.0f} s | {max(overheads):.0f} s | {confirmed} |",
+        flush=True,
+    )
+    return set(proof.confirmed)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("cases", nargs="*", default=CASES, metavar="CASE", help=", ".join(incidents.CAUSES))
     parser.add_argument("--runs", type=int, default=2)
+    parser.add_argument("--alone", action="store_true", help="also run each case without the others")
     arguments = parser.parse_args()
     lab = Lab.open()
     folder = Path(tempfile.mkdtemp(prefix="evenkeel-prove-"))
     print(f"{machine()}. The runs are in {folder}.\n")
     print("| run | took | of its plan | faults | overhead, median | longest | confirmed |")
     print("| --: | --: | --: | --: | --: | --: | --- |", flush=True)
-    results = set()
-    for number in range(1, arguments.runs + 1):
-        with incidents.installed(lab, arguments.cases, "broken"):
-            started = time.monotonic()
-            proof = proving.prove(folder / str(number), arguments.cases)
-            seconds = time.monotonic() - started
-        results.add(frozenset(proof.confirmed))
-        overheads = overheads_s(proof.run.experiments)
-        confirmed = ", ".join(f"{kind} in {service}" for kind, service, _ in sorted(proof.confirmed))
-        print(
-            f"| {number} | {seconds:.0f} s | {seconds / planned_s(proof.output):.1f} | {len(proof.run.experiments)} "
-            f"| {median(overheads):.0f} s | {max(overheads):.0f} s | {confirmed} |",
-            flush=True,
-        )
-    return int(len(results) > 1)
+    results = [measure(lab, arguments.cases, folder / str(number)) for number in range(1, arguments.runs + 1)]
+    if arguments.alone:
+        results.append({weakness for case in arguments.cases for weakness in measure(lab, [case], folder / case)})
+    return int(any(confirmed != results[0] for confirmed in results))
 
 
 if __name__ == "__main__":

@@ -25,7 +25,14 @@ GROUPS = {  # two cores carry about five cases
         "readiness-checks-shared-cache",
         "ready-before-warm-up",
     ),
-    "clients": ("haproxy-hard-stop", "logins-kept-in-memory", "no-timeout-after-node-loss", "worker-loses-job"),
+    "clients": (
+        "haproxy-hard-stop",
+        "logins-kept-in-memory",
+        "no-timeout-after-node-loss",
+        "redis-script-cache-lost",
+        "two-leaders-after-db-restart",
+        "worker-loses-job",
+    ),
     "state": (
         "boot-migration-locks-table",
         "failed-lookup-cached",

@@ -150,6 +150,9 @@ def recovery(scene: Scene) -> Iterator[Sighting]:
             yield from _cured_journeys(scene, service, dependency)
         yield from _broken_service(scene, service, dependency)
     if not scene.trial.fault.hits_nodes:
+        cures = {scene.trial.resumed.get(client.name, "") for client in scene.own_clients}
+        for bystander in sorted(cures - {""} - scene.application.affected(scene.trial.fault)):
+            yield from _cured_journeys(scene, bystander, scene.service)
         yield from _broken_journeys(scene)
 
 

@@ -203,14 +203,7 @@ class Repairer:
     ) -> tuple[dict[str, str], set[str]]:
         """Restart one service after another. Return whose restart has cured each journey, and the other journeys."""
         cured: dict[str, str] = {}
-        earlier = {self.cures.get(journey) for journey in broken}
-        curable = _curable(application, trial.fault)
-        entries = [self.traffic.entries(journey) for journey in broken]
-        needed = {name for name in curable if any(application.may_need(known, [name]) for known in entries)}
-        likeliest_first = sorted(
-            needed or curable,
-            key=lambda name: (name not in earlier, bool(application.services[name].app.service), name),
-        )
+        likeliest_first = self._possible_cures(application, trial.fault, broken)
         untried = set(likeliest_first) - {*trial.restarted, *application.failing}
         for name in self._candidates(likeliest_first, {*trial.restarted, *application.failing}):
             if not broken or not self._try_restart(application, name):
@@ -222,6 +215,23 @@ class Repairer:
         if not untried:
             self._searched_in_vain |= broken
         return cured, broken
+
+    def _possible_cures(self, application: Application, fault: PlannedFault, journeys: set[str]) -> list[str]:
+        """Return the services whose restart may cure these journeys, the likeliest first.
+
+        The last are callers that the fault should not have disturbed, such as a worker that has become stuck late.
+        """
+        earlier = {self.cures.get(journey) for journey in journeys}
+        entries = [self.traffic.entries(journey) for journey in journeys]
+        curable = _curable(application, fault)
+        disturbed = {name for name in curable if any(application.may_need(known, [name]) for known in entries)}
+        connected = application.connected_to({entry for known in entries for entry in known})
+        undisturbed = (connected & _callers(application)) - application.affected(fault)
+        likeliest_first = sorted(
+            disturbed or curable,
+            key=lambda name: (name not in earlier, bool(application.services[name].app.service), name),
+        )
+        return [*likeliest_first, *sorted(undisturbed)]
 
     def _candidates(self, names: Iterable[str], spared: Collection[str]) -> Iterator[str]:
         """Yield the services that may be restarted although they look healthy, until the deadline."""
@@ -251,6 +261,10 @@ class Repairer:
 def _curable(application: Application, fault: PlannedFault) -> set[str]:
     """Return the services that a restart may cure: the disturbed clients and targets, unless they were replaced."""
     replaced = fault.targets if fault.procedure.replaces_pods else ()
-    clients = {call.caller for call in application.calls if not application.services[call.caller].unsupported_reason}
     targets = fault.targets if fault.procedure.hits is Hits.ITSELF else ()
-    return (application.affected(fault) & clients).union(targets).difference(replaced)
+    return (application.affected(fault) & _callers(application)).union(targets).difference(replaced)
+
+
+def _callers(application: Application) -> set[str]:
+    """Return the testable services that call another."""
+    return {call.caller for call in application.calls if not application.services[call.caller].unsupported_reason}

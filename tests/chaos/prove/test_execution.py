@@ -10,6 +10,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Stage
 from evenkeel.chaos.clients.functions.journeys import JourneyError, Settlement
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
@@ -145,6 +146,19 @@ def test_a_stuck_worker_is_shown_by_its_work_although_a_broken_service_has_faile
     repairs: dict[str, Any] = {"restarted": {WEB: True}, "resumed": {"buy": API}, "stalled": ["buy"]}
     killed = trial(KILL, requests(WEB, Failing(1)), journey(Failing(1)), failing=[WEB], **repairs)
     assert {seen.weakness.service: seen.is_stalled for seen in diagnose(killed, shop)} == {WEB: False, API: True}
+
+
+def test_a_stuck_worker_is_not_taken_for_incurable_damage_of_the_faults_target(restarted: list[str]) -> None:
+    shop = application(*map(service, (WEB, API, DB)), calls=f"{WEB}>{DB} {API}>{DB}")
+    running, traffic = executor(requests(WEB), replace(journey(), entries=frozenset({WEB})))
+    traffic.entries.return_value = frozenset({WEB})
+    traffic.settle.return_value = {"buy": Settlement(54, 54, "")}
+    traffic.settle_again = lambda *_: {"buy": Settlement(54, 0, "")}
+    traffic.stalled = lambda journeys: set() if "api" in restarted else set(journeys)
+    recorded = running.repair(shop, trial(fault(Stage.CRASH, WEB), *traffic.requests()))
+    assert recorded is not None
+    assert (restarted, recorded.incurable) == (["web", "api"], [])
+    assert [seen.weakness.service for seen in diagnose(recorded, shop)] == [API]
 
 
 def test_only_the_first_new_calls_of_journeys_that_work_are_awaited() -> None:
