@@ -43,6 +43,7 @@ class Repairer:
     cures: dict[str, str] = field(default_factory=dict)  # by journey, the service whose restart has cured it before
     problems: list[str] = field(default_factory=list)
     undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
+    _tried: set[str] = field(default_factory=set)  # the healthy services that were restarted after the latest fault
     _searched_in_vain: set[str] = field(default_factory=set)  # the journeys for which every restart was tried
     _no_correction: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # a caller, and what it had lost
 
@@ -68,7 +69,8 @@ class Repairer:
         """Repair what a fault has broken, and return its trial with what has helped, and with the journeys' work."""
         progress.report("checking the work, and repairing any damage")
         traffic, affected = self.traffic, application.affected(trial.fault)
-        suspects = _curable(application, trial.fault) & {*trial.failing} & traffic.failing()
+        self._tried.clear()
+        suspects = _curable(application, trial.fault) & {*trial.failing} & traffic.unsteady()
         trial = replace(
             trial, restarted=self.restart(application, suspects, durations.broken_callers(application, trial.fault))
         )
@@ -78,20 +80,20 @@ class Repairer:
         self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # any other is late damage
         incurable = sorted(name for name in self.broken if trial.restarted.get(name) is False)
         trial = replace(trial, cured_by=cured_by, incurable=incurable)
-        return self._after_services(application, trial, is_overloaded=is_overloaded, may_have_lost=bool(restarts))
+        return self._after_services(application, trial, is_overloaded=is_overloaded)
 
-    def _after_services(
-        self, application: Application, trial: Trial, *, is_overloaded: bool, may_have_lost: bool
-    ) -> Trial:
-        """Repair the journeys, and check their work. A restart of a healthy service `may_have_lost` some already."""
-        undisturbed_since = self.undisturbed_since
+    def _after_services(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
+        """Repair the journeys, and check their work."""
         revived, dead = ({}, set[str]()) if is_overloaded else self._revive(application, trial)
-        may_have_lost |= self.undisturbed_since > undisturbed_since
+        restarted_healthy = set(self._tried)  # each may have lost work of the journeys that need it
         # A journey may have had nothing accepted during the fault. Only new work shows that its worker is stuck.
         until = self.traffic.await_new_work(max(trial.healthy, self.undisturbed_since))
         work, resumed = self._settle(application, trial, until)
-        if may_have_lost:
-            work |= {name: each._replace(lost=0, problem=LOST_BY_RESTART) for name, each in work.items() if each.lost}
+        work |= {
+            name: settlement._replace(lost=0, problem=LOST_BY_RESTART)
+            for name, settlement in work.items()
+            if settlement.lost and application.may_need(self.traffic.entries(name), restarted_healthy)
+        }
         given_up = dead | self.stalled
         self.traffic.given_up |= given_up
         losing = {name for name, settlement in work.items() if settlement.lost and not settlement.problem}
@@ -242,6 +244,7 @@ class Repairer:
     def _try_restart(self, application: Application, name: str) -> bool:
         """Restart a service, and the callers that don't survive that. Return whether all have been restarted."""
         progress.record(f"restarting {name}, to see whether that helps")
+        self._tried.add(name)
         callers = [call.caller for call in application.calls if call.breaks_caller and call.dependency == name]
         testable = [caller for caller in callers if not application.services[caller].unsupported_reason]
         return all(self._restart(application, each) for each in (name, *testable))

@@ -19,7 +19,7 @@ from evenkeel.chaos.prove.experiments import possible_aliases
 from evenkeel.chaos.prove.invariants import MIN_HARM_S
 from evenkeel.chaos.prove.model import Application, Service
 from evenkeel.chaos.prove.scenarios import PAUSE_S, PROCEDURES, Hits, Step
-from evenkeel.chaos.prove.trial import STEADY_S, Sighting
+from evenkeel.chaos.prove.trial import FLAPPING_S, STEADY_S, Sighting
 from evenkeel.report.plan import describe_weakness, remedy
 
 FOLDER = "tests"
@@ -31,6 +31,7 @@ _RACES = (Kind.CUT_AT_SHUTDOWN, Kind.FAILED_REQUESTS, Kind.READY_TOO_EARLY)
 CLIENT = "client"
 _RESTARTS = (Kind.COUPLED_LIVENESS, Kind.RESTARTS)
 _RECOVERS = f"eventually({CLIENT}.succeeding, within_s={durations.RESPOND_WITHIN_S:.0f})"
+_STAYS_UP = f"consistently({CLIENT}.succeeding, for_s={FLAPPING_S:.0f}, timeout_s={durations.RESPOND_WITHIN_S:.0f})"
 _MODULE_USES = {"os": "os.path.abspath(", "time": "time.sleep("}
 _TEMPLATE = '''\
 """{description}
@@ -85,7 +86,8 @@ def source(application: Application, sighting: Sighting, settings: Settings) -> 
     body = "\n".join(_body(application, sighting, settings))
     imports = "".join(f"import {module}\n" for module, use in _MODULE_USES.items() if use in body)
     imports += "\n" if imports else ""
-    imports += "from evenkeel.testing import Chaos" + (", eventually" if "eventually(" in body else "")
+    waits = [name for name in ("consistently", "eventually") if f"{name}(" in body]
+    imports += f"from evenkeel.testing import {', '.join(['Chaos', *waits])}"
     paragraphs = (describe_weakness(weakness), f"Measured: {weakness.evidence}. {remedy(weakness)}")
     return _TEMPLATE.format(
         description="\n\n".join(fill(_in_docstring(each), WIDTH, break_on_hyphens=False) for each in paragraphs),
@@ -265,6 +267,8 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     service = application.services[sighting.weakness.service]
     if sighting.is_stalled:
         return [], [_RECOVERS, f"time.sleep({durations.RESPOND_WITHIN_S:.0f})  # for reconnecting"]
+    if sighting.lasts and sighting.requests and sighting.requests.is_flapping:
+        return [], [_RECOVERS, f"{_STAYS_UP}  # on every replica"]
     if sighting.lasts:
         return [], [_RECOVERS] if sighting.requests else []  # the block itself waits for Ready pods
     if kind is Kind.WORK_LOST:

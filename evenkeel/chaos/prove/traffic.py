@@ -322,6 +322,10 @@ class Traffic:
         """Return the services whose requests keep failing, or that have an unready pod."""
         return {each.service for each in self.requests() if each.service and each.is_failing} | self.unready()
 
+    def unsteady(self) -> set[str]:
+        """Return the services that are `failing`, or may be: a few successes can all have missed a bad replica."""
+        return self.failing() | {requests.service for requests in self.requests() if requests.is_flapping}
+
     def failing_journeys(self, names: set[str], timeout_s: float) -> set[str]:
         """Return those of the named journeys that don't succeed steadily within so many seconds."""
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from http import HTTPStatus
+from itertools import groupby
 from math import inf
 
 from msgspec import structs
@@ -27,9 +28,10 @@ STEADY_S = 3.0  # for which requests must succeed
 MIN_CALLS = 3  # fewer show nothing that lasts
 MIN_BYSTANDER_FAILURES = 5
 NOISE_FACTOR = 3  # by which failures must exceed those that a client has without any fault
-RATE_FAILURES = 8  # the latest, from which the share of failing calls is estimated
-MIN_FAILURE_RATE = 0.15  # as with one bad replica of six; a lower rate would need a long wait
-MAX_LUCK = 0.001
+# Flapping calls must succeed for this long, or this often. At two calls a second, the chance that they all miss one bad
+# replica of four is 1 in 5,000.
+FLAPPING_S = 15.0
+FLAPPING_CALLS = 60
 MOST = 0.8
 REJECTIONS = (Outcome.STATUS, Outcome.CONTENT)  # a pod has responded, but not as it should
 
@@ -92,18 +94,18 @@ class Requests:
     @property
     def is_steady(self) -> bool:
         """Whether the latest calls have succeeded, and so many that they can't all have missed a bad replica."""
-        return self._has_just_succeeded and not self._may_be_lucky
+        return self._has_just_succeeded and not self.is_flapping
 
     @property
-    def _may_be_lucky(self) -> bool:
-        """Whether the latest successes in a row are likely even if calls still fail as often as they last did."""
+    def is_flapping(self) -> bool:
+        """Whether failures have lately alternated with successes, as they do while one replica is broken."""
         calls = self.history.calls
-        failed = [number for number, call in enumerate(calls) if not call.ok][-RATE_FAILURES:]
-        if len(failed) < RATE_FAILURES:
+        last = max((number for number, call in enumerate(calls) if not call.ok), default=None)
+        if last is None or len(calls) - last > FLAPPING_CALLS or self.history.end - calls[last].end > FLAPPING_S:
             return False
-        failure_rate = (len(failed) - 1) / (failed[-1] - failed[0])
-        successes = len(calls) - 1 - failed[-1]
-        return failure_rate >= MIN_FAILURE_RATE and (1 - failure_rate) ** successes > MAX_LUCK
+        failures = [not call.ok for call in calls[: last + 1] if call.end > calls[last].end - FLAPPING_S]
+        outages = sum(has_failed for has_failed, _ in groupby(failures[-FLAPPING_CALLS:]))
+        return outages > 1 and sum(failures[-FLAPPING_CALLS:]) >= MIN_CALLS
 
     @property
     def _has_just_succeeded(self) -> bool:

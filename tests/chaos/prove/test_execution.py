@@ -43,6 +43,7 @@ def restarted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, MagicMock]:
     traffic = MagicMock(requests=lambda: sent, failing=lambda: set(failing), pods=list, noise={})
+    traffic.unsteady = lambda: Traffic.unsteady(traffic)
     traffic.settle.return_value = {}
     traffic.stalled.return_value = set()
     traffic.settle_again = lambda *_: traffic.settle.return_value
@@ -78,6 +79,22 @@ def test_work_that_the_restart_of_a_dependency_may_have_lost_blames_nobody() -> 
     recorded = after_kill(running)
     assert recorded is not None
     assert (recorded.work["buy"].lost, bool(recorded.work["buy"].problem)) == (0, True)
+
+
+@pytest.mark.usefixtures("restarted")
+def test_the_restart_of_a_service_does_not_excuse_the_losses_of_a_journey_that_never_needs_it() -> None:
+    running, traffic = executor(requests(WEB, Failing(1)), failing=[WEB])
+    traffic.entries.return_value = frozenset({API})
+    traffic.settle.return_value = {"buy": Settlement(19, 4, "")}
+    recorded = after_kill(running)
+    assert recorded is not None
+    assert recorded.work["buy"] == Settlement(19, 4, "")
+
+
+def test_a_service_with_one_bad_replica_is_restarted_although_its_latest_calls_succeed(restarted: list[str]) -> None:
+    running, traffic = executor(requests(WEB, *(Failing(at, at + 0.25) for at in range(20, 34))))
+    running.repair(SHOP, trial(KILL, *traffic.requests(), failing=[WEB]))
+    assert restarted == ["web"]
 
 
 def test_a_service_that_the_restart_of_its_dependency_cures_can_be_tested_again(restarted: list[str]) -> None:

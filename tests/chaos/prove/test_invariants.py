@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import random
 from collections.abc import Callable
 from dataclasses import replace
 from datetime import date
@@ -19,9 +20,11 @@ from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
 from evenkeel.chaos.clients.prober.sample import Outcome
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.prove import causes, reproducers
 from evenkeel.chaos.prove.coverage import Caveat
 from evenkeel.chaos.prove.diagnosis import diagnose
+from evenkeel.chaos.prove.durations import WATCH_S
 from evenkeel.chaos.prove.model import Application, Clients, Plan, PlannedFault
 from evenkeel.chaos.prove.next_step import End, Watch, next_step
 from evenkeel.chaos.prove.scenarios import DNS
@@ -120,12 +123,24 @@ def test_a_caller_must_give_up_a_connection_that_has_lost_a_response(
     assert found(recorded) == [(Invariant.BOUNDED_WAITING, kind, WEB, DB) for kind in kinds]
 
 
-@pytest.mark.parametrize(("last_failure", "is_steady"), [(36, False), (30, True)])
+@pytest.mark.parametrize(("last_failure", "is_steady"), [(36, False), (30, False), (24, True)])
 def test_a_few_successes_do_not_show_that_one_bad_replica_of_three_has_recovered(
     last_failure: float, is_steady: bool
 ) -> None:
     every_third = [Failing(at, at + 0.25) for at in (last_failure - 0.75 * number for number in range(20))]
     assert (requests(WEB, *every_third).is_steady, requests(WEB, Failing(1, 36.25)).is_steady) == (is_steady, True)
+
+
+@pytest.mark.parametrize("replicas", [2, 3, 4])
+def test_one_bad_replica_hardly_ever_looks_recovered_to_a_journey(replicas: int) -> None:
+    def looks_recovered(seed: int) -> bool:
+        chosen = random.Random(seed)
+        errors = ["refused"] * 2 + ["" if chosen.randrange(replicas) else "status 500" for _ in range(54)]
+        calls = [Call("buy", number / 2, 0.01, error) for number, error in enumerate(errors)]
+        client = Requests("buy", CallHistory.of(calls))
+        return any(client.until(end).is_steady for end in range(2 + int(WATCH_S), 28))
+
+    assert sum(map(looks_recovered, range(100))) <= 2
 
 
 @pytest.mark.parametrize(("answers", "lost"), [([False, True, True], 1), ([False] * 2 + [True] * 99, 0)])

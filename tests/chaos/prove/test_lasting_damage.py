@@ -122,3 +122,12 @@ def test_only_a_few_new_log_lines_are_quoted_and_no_credential() -> None:
     assert pod_output.new_lines([log], usual) == ["10:09 NOSCRIPT", "no postgres://db/shop"]
     flood = pod_output.new_lines("x " * length for length in range(200, 220))
     assert list(map(len, flood)) == [pod_output.MAX_LINE_LENGTH] * pod_output.MAX_NEW_LINES
+
+
+@pytest.mark.parametrize(
+    "line",
+    ["Cookie: theme=dark; sid=quokka", "{'Set-Cookie': 'sid=quokka'}", "JSESSIONID=quokka", "session_id: quokka"],
+)
+def test_a_session_in_a_log_is_not_quoted(line: str) -> None:
+    [quoted] = pod_output.new_lines([f"refused {line}"])
+    assert (quoted.startswith("refused"), "quokka" in quoted) == (True, False)

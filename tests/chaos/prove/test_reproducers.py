@@ -25,7 +25,7 @@ from evenkeel.cli import run
 from evenkeel.testing import Chaos
 from evenkeel.testing.clients import Figures
 from tests.chaos.prove.applications import application, service
-from tests.chaos.prove.trials import fault, journey, old_pod, requests, trial
+from tests.chaos.prove.trials import Failing, fault, journey, old_pod, requests, trial
 
 WEB, DB = "shop/web", "shop/db"
 SHOP = application(service(WEB, replicas=2), service(DB), calls=f"{WEB}>{DB}")
@@ -106,6 +106,13 @@ def test_a_fault_that_does_not_always_show_the_damage_is_tried_several_times() -
     text = source(WeaknessKind.NO_RECOVERY, Stage.GONE, requests=PAGE, lasts=True, is_intermittent=True)
     [loop] = [ast.unparse(node) for node in ast.walk(ast.parse(text)) if isinstance(node, ast.For)]
     assert ("chaos.fault" in loop, "eventually" in loop) == (True, True)
+
+
+@pytest.mark.parametrize("is_flapping", [True, False])
+def test_a_few_successes_do_not_pass_the_test_of_one_bad_replica(is_flapping: bool) -> None:
+    failing = [Failing(at, at + 0.25) for at in range(40)] if is_flapping else [Failing(1)]
+    text = source(WeaknessKind.NO_RECOVERY, Stage.CRASH, requests=requests(WEB, *failing), lasts=True)
+    assert ("consistently(client.succeeding" in text, "import Chaos, consistently" in text) == (is_flapping,) * 2
 
 
 def test_a_silence_lasts_well_beyond_the_time_that_it_took_to_harm_a_pod() -> None:
