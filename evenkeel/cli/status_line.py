@@ -37,12 +37,12 @@ def status_line() -> Iterator[None]:
     def show() -> None:
         with suppress(OSError):  # a closed terminal must not prevent the rollback
             while not finished.wait(TERMINAL_INTERVAL_S if is_terminal else LOG_INTERVAL_S):
-                line = f"{time.monotonic() - since:4.0f} s  {' '.join(printable(phase).split())}"
-                line = line[: shutil.get_terminal_size().columns - 1]
+                text, width = " ".join(printable(phase).split()), shutil.get_terminal_size().columns - 1
                 if is_terminal:
-                    sys.stderr.write(f"{ERASE_LINE}{line}\r")
-                else:
-                    print_stderr(line)
+                    line = f"{time.monotonic() - since:4.0f} s  {text}"
+                    sys.stderr.write(f"{ERASE_LINE}{line[:width]}\r")
+                else:  # the other lines of a log have the time since the start of the run
+                    print_stderr(f"        still running: {text}"[:width])
             if is_terminal:
                 sys.stderr.write(f"{ERASE_LINE}\r")
 

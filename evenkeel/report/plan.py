@@ -65,7 +65,7 @@ _WEAKNESSES = {
         "Let its liveness probe check only its own process, and not wait behind requests.",
     ),
     WeaknessKind.COUPLED_START: (
-        "Can't start without a dependency: {service} needs {dependency} to start, but not to serve.",
+        "Can't start without a dependency: {service} needs {dependency} to start, but not for every request.",
         "Look the name up, and connect, on first use instead of at the start.",
     ),
     WeaknessKind.RESTARTS: (
@@ -118,6 +118,10 @@ def remedy(weakness: Weakness) -> str:
     """Return one sentence that says what to do about the weakness."""
     if weakness.kind is WeaknessKind.HIDDEN_DEPENDENCY and "/" not in weakness.dependency:
         return "Give it a fallback."
+    if weakness.is_incurable:
+        return (
+            "No restart has cured this. Find what the fault has lost or changed in its stored state, and repair that."
+        )
     return _WEAKNESSES[weakness.kind][1].format(dependency=weakness.dependency)
 
 

@@ -57,7 +57,7 @@ class UnmeasuredError(Exception):
     """A fault was not injected, because the clients of these subjects have stopped working."""
 
     def __init__(self, subjects: Sequence[Subject]) -> None:
-        super().__init__("its requests failed before the fault, so nothing would have measured it")
+        super().__init__("its requests were still failing, so nothing would have measured a fault")
         self.subjects = subjects
 
 

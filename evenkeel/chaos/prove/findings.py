@@ -121,8 +121,12 @@ class Findings:
             weakness
             for weakness in (*self._unconfirmed, *waiting)
             if self._known(weakness) is None
-            if not any(self._losses.explains(confirmed, weakness) for confirmed in self.weaknesses)
+            if not self.is_explained(weakness, by=self.weaknesses)
         ]
+
+    def is_explained(self, weakness: Weakness, *, by: Iterable[Weakness]) -> bool:
+        """Return whether the work that a dependency seems to lose is lost by a caller with one of these weaknesses."""
+        return any(self._losses.explains(other, weakness) for other in by)
 
     def plan_result(self, untested: list[Untested], notes: Sequence[str] = ()) -> PlanResult:
         """Return the outcome for the report."""
@@ -391,7 +395,8 @@ class Findings:
     def give_up(self, subject: Subject, reason: str) -> None:
         """List a subject as not measured, so that it gets no further fault."""
         sightings = self.suspected.pop(subject, [])
-        self._unconfirmed += [replace(each.weakness, doubt=f"its repetition failed: {reason}") for each in sightings]
+        reason = f"its fault could not be repeated: {reason}" if sightings else reason
+        self._unconfirmed += [replace(sighting.weakness, doubt=reason) for sighting in sightings]
         self.tested.pop(subject, None)
         self.unmeasured[subject] = Untested(subject, Omission.NOT_MEASURED, reason)
 

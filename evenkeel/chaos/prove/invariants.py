@@ -226,8 +226,11 @@ def integrity(scene: Scene) -> Iterator[Sighting]:
         is_near = blamed[0] in scene.application.callers_of(scene.service)
         if (evidence := _wrong_work(trial, journey)) and is_near and not is_traced:
             evidence += f"; they did after a restart of {blamed[0]}" if journey.name in trial.corrected_by else ""
+            missing = _accepted_without(scene, journey)
+            if missing == blamed[0] and any(scene.callers()):
+                evidence += "; all were accepted during the fault, so a caller may be to blame"
             sighting = scene.sighting(Invariant.INTEGRITY, Kind.WORK_LOST, evidence, journey, blamed)
-            yield replace(sighting, is_faint=False, accepted_without=_accepted_without(scene, journey))
+            yield replace(sighting, is_faint=False, accepted_without=missing)
 
 
 def _accepted_without(scene: Scene, journey: Requests) -> str:

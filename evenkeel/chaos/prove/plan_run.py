@@ -231,6 +231,7 @@ class PlanRun:
         try:
             self._run_fault(fault)
         except UnmeasuredError as error:
+            progress.record(f"this fault is planned again without some of its targets: {error}")
             for subject in self._pending():
                 if subject in error.subjects:
                     self.findings.give_up(subject, str(error))
@@ -390,16 +391,24 @@ class PlanRun:
 
     def _outcome(self, fault: PlannedFault, results: Sequence[Result], known: int) -> str:
         """Describe the latest fault, before which `known` weaknesses were confirmed."""
+        confirmed = self.findings.weaknesses
+
+        def name(weakness: Weakness) -> str:
+            return f"{weakness.kind} in {weakness.service.removeprefix(self.scope.prefix)}"
 
         def shown_now(weaknesses: Iterable[Weakness]) -> str:
             shown = (weakness for weakness in weaknesses if len(results) - 1 in weakness.experiments)
-            return ", ".join(f"{each.kind} in {each.service.removeprefix(self.scope.prefix)}" for each in shown)
+            own = (weakness for weakness in shown if not self.findings.is_explained(weakness, by=confirmed))
+            return ", ".join(map(name, own))
 
         suspected = (each.weakness for sightings in self.findings.suspected.values() for each in sightings)
+        new, earlier = confirmed[known:], confirmed[:known]
         shown = {
-            "confirmed": shown_now(self.findings.weaknesses[known:]),
+            "confirmed": shown_now(weakness for weakness in new if not weakness.is_advice),
+            "withdrawn": ", ".join(name(old) for old in earlier if self.findings.is_explained(old, by=new)),
+            "advice": shown_now(weakness for weakness in new if weakness.is_advice),
             "to be repeated": shown_now(suspected),
-            "seen again": shown_now(self.findings.weaknesses[:known]),
+            "seen again": shown_now(earlier),
         }
         if any(shown.values()):
             return "; ".join(f"{state}: {names}" for state, names in shown.items() if names)

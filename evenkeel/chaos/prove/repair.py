@@ -207,7 +207,10 @@ class Repairer:
         cured: dict[str, str] = {}
         likeliest_first = self._possible_cures(application, trial.fault, broken)
         untried = set(likeliest_first) - {*trial.restarted, *application.failing}
-        for name in self._candidates(likeliest_first, {*trial.restarted, *application.failing}):
+        # If a journey connects to only one service, that is as broken as one whose probes fail.
+        entries = (self.traffic.entries(journey) for journey in broken)
+        unhealthy = {name for known in entries if len(known) == 1 for name in known}
+        for name in self._candidates(likeliest_first, {*trial.restarted, *application.failing}, unhealthy):
             if not broken or not self._try_restart(application, name):
                 break
             untried.remove(name)
@@ -235,10 +238,12 @@ class Repairer:
         )
         return [*likeliest_first, *sorted(undisturbed)]
 
-    def _candidates(self, names: Iterable[str], spared: Collection[str]) -> Iterator[str]:
-        """Yield the services that may be restarted although they look healthy, until the deadline."""
+    def _candidates(
+        self, names: Iterable[str], spared: Collection[str], unhealthy: Collection[str] = ()
+    ) -> Iterator[str]:
+        """Yield the services that may be restarted until the deadline. A healthy one must be rolled out anyway."""
         for name in names:
-            if name in self.rolled_out and name not in spared and self.has_time():
+            if (name in self.rolled_out or name in unhealthy) and name not in spared and self.has_time():
                 yield name
 
     def _try_restart(self, application: Application, name: str) -> bool:

@@ -80,7 +80,7 @@ def describe_prometheus(experiments: Sequence[Experiment]) -> str:
     checks = [check for fault in injected if fault not in contradicted for check in fault.checks]
     recoveries = [check for check in checks if check.name == RECOVERY_CHECK]
     confirmed = sum(check.verdict is Verdict.PASS for check in recoveries)
-    text = f"Prometheus confirms the recovery from {confirmed:,} of {wording.count(len(injected), 'fault')}"
+    text = f"Prometheus confirms the cluster's recovery from {confirmed:,} of {wording.count(len(injected), 'fault')}"
     if contradicted:
         text += f", and disagrees about {join_truncated([fault.fault or fault.name for fault in contradicted])}"
     if lacking := sum(check.verdict is Verdict.NOT_APPLICABLE for check in recoveries):

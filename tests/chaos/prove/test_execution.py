@@ -206,6 +206,18 @@ def test_a_journey_is_not_incurable_before_every_restart_was_tried() -> None:
     assert recorded.incurable == []
 
 
+@pytest.mark.parametrize(("entries", "names"), [({WEB}, ["web"]), ({WEB, DB}, [])])
+def test_without_rollouts_only_the_one_service_of_a_broken_journey_is_restarted(
+    restarted: list[str], entries: set[str], names: list[str]
+) -> None:
+    running, traffic = executor(requests(WEB), journey(Failing(1)))
+    traffic.entries.return_value = frozenset(entries)
+    running.repairer.rolled_out, traffic.failing_journeys = (), lambda journeys, timeout_s: journeys
+    recorded = running.repair(SHOP, trial(fault(Stage.CRASH, WEB), *traffic.requests()))
+    assert recorded is not None
+    assert (restarted, recorded.incurable) == (names, ["buy"] if names else [])
+
+
 def test_work_that_the_search_for_a_journeys_cure_may_have_lost_blames_nobody(restarted: list[str]) -> None:
     running, traffic = executor(requests(WEB), journey(Failing(1)))
     traffic.failing_journeys = lambda names, timeout_s: set() if restarted else names
