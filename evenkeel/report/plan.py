@@ -42,7 +42,8 @@ _WEAKNESSES = {
     ),
     WeaknessKind.WORK_LOST: (
         "Wrong or missing work: accepted jobs or writes fail their check after a fault that disturbs {service}.",
-        "Follow one of those calls, and make it take effect exactly once even if a process or a connection dies.",
+        "Follow one of those calls, and make it take effect exactly once even if a process or a connection dies. "
+        "If it is only late, raise `redelivery_s` in the policy.",
     ),
     WeaknessKind.NO_RECOVERY: (
         "No recovery: {service} stays broken after {dependency} is back.",
@@ -115,7 +116,7 @@ def describe_weakness(weakness: Weakness, prefix: str = "") -> str:
 
 
 def remedy(weakness: Weakness) -> str:
-    """Return one sentence that says what to do about the weakness."""
+    """Return what to do about the weakness."""
     if weakness.kind is WeaknessKind.HIDDEN_DEPENDENCY and "/" not in weakness.dependency:
         return "Give it a fallback."
     if weakness.is_incurable:

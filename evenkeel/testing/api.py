@@ -416,7 +416,8 @@ class Chaos:
         if isinstance(source, str):
             file, separator, name = source.partition("::")
             source = f"{self._request.path.parent / file}{separator}{name}"
-        return self._client(Journey(journeys.Journey(source, rate=rate, timeout_s=timeout_s)))
+        journey = journeys.Journey(source, rate=rate, timeout_s=timeout_s)
+        return self._client(Journey(journey, self._settings.load_profile().redelivery_s))
 
     def locust(
         self,

@@ -40,7 +40,6 @@ AnyClient = TypeVar("AnyClient", bound="Client")
 
 POLL_S = 0.05
 MIN_WARM_UP_S = 3.0
-CHECK_PATIENCE_S = 30.0
 _MISTAKES = (NameError, ImportError, AttributeError, TypeError)  # in the function itself: no fault explains them
 
 
@@ -317,17 +316,19 @@ class Journey(FunctionClient):
     Each use of `lost` evaluates all checks again, so it also shows what a fault after the block has done.
     """
 
-    def __init__(self, journey: journeys.Journey) -> None:
+    def __init__(self, journey: journeys.Journey, redelivery_s: float) -> None:
         super().__init__(journey.schedule)
+        self._redelivery_s = redelivery_s
         self._journey = journey
 
     @property
     def lost(self) -> int:
         """The number of accepted calls whose check does not hold. A call that failed or timed out is never lost.
 
-        Checks are retried until none has begun to hold for 30 seconds. One that has failed must then hold several times
-        in a row, because replicas may differ. It is not measured if no call has returned a check, if one can't reach
-        its server and no other shows a loss, or if a backlog still drains after 2 minutes.
+        Checks are retried until none has begun to hold for the policy's `redelivery_s`, which is 60 seconds by default.
+        One that has failed must then hold several times in a row, because replicas may differ. It is not measured if no
+        call has returned a check, if one can't reach its server and no other shows a loss, or if a backlog still drains
+        after four times that period.
         """
         __tracebackhide__ = True
         return self._figure("lost", self._lost)
@@ -347,7 +348,7 @@ class Journey(FunctionClient):
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
         later = (call.start for call in span.history.calls if self._fault and call.start > span.end)
-        settlement = self._journey.settle(min(later, default=NEVER), CHECK_PATIENCE_S)
+        settlement = self._journey.settle(min(later, default=NEVER), self._redelivery_s)
         if settlement.problem:
             raise NotMeasuredError(settlement.problem)
         if not settlement.accepted:

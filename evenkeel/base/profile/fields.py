@@ -575,6 +575,9 @@ class Profile(Section, frozen=True):
     journeys: tuple[str, ...] = ()
     """Python functions or pytest tests that are called throughout a fault, as PATH::NAME with PATH relative to the
     policy. An audit never imports or runs them."""
+    redelivery_s: PositiveFloat = 60
+    """How long the checks of a journey are retried after a fault, before the work counts as lost. Set it above the time
+    after which your queue gives a dead worker's job to another, such as a visibility timeout."""
     fail_on_advice: bool = False
     """Whether `evenkeel prove` also fails for an undeclared dependency, a start that waits for one, or a long
     timeout."""

@@ -344,7 +344,8 @@ class Traffic:
 
     def settle(self, until: float, skipped: Collection[str]) -> dict[str, Settlement]:
         """Check the work that each journey had accepted by that time, and since `forget_work`."""
-        return {each.name: each.settle(until) for each in self._journeys if each.name not in skipped}
+        journeys = (journey for journey in self._journeys if journey.name not in skipped)
+        return {journey.name: journey.settle(until, self._profile.redelivery_s) for journey in journeys}
 
     def settle_again(self, names: Collection[str], until: float) -> dict[str, Settlement]:
         """Check the work of the named journeys once more after a restart. It has had its time, so this waits less."""

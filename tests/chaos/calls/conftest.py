@@ -15,7 +15,7 @@ def chaos(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Ch
     monkeypatch.setattr("evenkeel.testing.clients.MIN_WARM_UP_S", 1.0)
     monkeypatch.setattr("evenkeel.chaos.clients.functions.read_back.RETRY_S", 0.0)
     monkeypatch.setattr("evenkeel.chaos.clients.functions.schedule.RESOLUTION_S", 60.0)
-    return Chaos(Settings(), request)
+    return Chaos(Settings(profile="kind"), request)
 
 
 @pytest.fixture

@@ -66,7 +66,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(sys, "path", sys.path[:])
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")  # they take seconds to import
-    monkeypatch.setattr("evenkeel.testing.clients.CHECK_PATIENCE_S", 0.5)
+    Path("evenkeel.yaml").write_text("redelivery_s: 0.5")
     Path("test_shop.py").write_text(TESTS)
     step("")
 
