@@ -42,8 +42,10 @@ _WEAKNESSES = {
     ),
     WeaknessKind.WORK_LOST: (
         "Wrong or missing work: accepted jobs or writes fail their check after a fault that disturbs {service}.",
-        "Follow one of those calls, and make it take effect exactly once even if a process or a connection dies. "
-        "If it is only late, raise `redelivery_s` in the policy.",
+        (
+            "Follow one of those calls, and make it take effect exactly once even if a process or a connection dies. "
+            "If it is only late, raise `redelivery_s` in the policy."
+        ),
     ),
     WeaknessKind.NO_RECOVERY: (
         "No recovery: {service} stays broken after {dependency} is back.",
