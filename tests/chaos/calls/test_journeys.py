@@ -149,7 +149,7 @@ def test_what_holds(check: Callable[[], object], lost: int) -> None:
 
 def test_checks_that_hold_do_not_vouch_for_one_without_an_answer(never: threading.Event) -> None:
     for silent in (refused, never.wait, lambda: (False for _ in "a")):
-        _, lost, problem, _ = settle([lambda: True, silent], timeout_s=0.3, patience_s=0.2)
+        _, lost, problem, *_ = settle([lambda: True, silent], timeout_s=0.3, patience_s=0.2)
         assert (lost, problem[:36]) == (0, "1 of 2 checks could not be evaluated")
     assert settle([lambda: False, refused], timeout_s=10, patience_s=0) == Settlement(2, 1, "")
 
