@@ -114,7 +114,7 @@ def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
     done = len(plan_run.findings.experiments)
     total = done + len(plan_run.plan.faults)
     action = describe_action(fault.kind, fault.targets, plan_run.scope.prefix)
-    again = "" if plan_run.findings.suspected.keys().isdisjoint(fault.subjects) else " (repeated)"
+    again = "" if plan_run.findings.weaknesses.suspected.keys().isdisjoint(fault.subjects) else " (repeated)"
     remaining = format_estimate(plan_run.plan.seconds)
     print_stderr(wrap_to_terminal(f"Fault {done + 1} of {total}, {remaining} to go: {action}{again}"))
 
@@ -152,12 +152,12 @@ def _conclude(plan_run: PlanRun, writer: RunWriter, code: int, reason: str) -> i
     if plan_run.scope.service:
         _echo(prove_text.service_summary(findings.cells))
     _echo(prove_text.summary(writer.run, plan_run.scope.prefix) + "\n")
-    suspected = {weakness.service for weakness in findings.unconfirmed()}  # accepting them would hide that
+    suspected = {weakness.service for weakness in findings.weaknesses.unconfirmed()}  # accepting them would hide that
     if advice := services.policy_advice([service for service in writer.run.services if service.name not in suspected]):
         typer.echo(advice + "\n")
     for problem in writer.run.problems:
         _echo(f"WARNING: {problem}")
-    if findings.weaknesses:
+    if findings.weaknesses.confirmed:
         tests = relative_path(str(Path(settings.run_directory, reproducers.FOLDER)))
         typer.echo(f"Tests that fail until the fix:\n  {reproducers.pytest_command(settings, tests)}")
     if findings.calls and settings.dependencies_path.exists():

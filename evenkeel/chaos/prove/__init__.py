@@ -10,8 +10,8 @@
    trial into a `scene` for each disturbed service. Five `invariants` decide what is a violation: availability,
    isolation, recovery, integrity and bounded waiting. `causes` may give a violation a more exact name, and `evidence`
    adds its timeline. Design choices that harm nothing beyond the fault are `advice`.
-5. Confirm. `findings` counts a violation as a weakness once it has been seen again, usually when its fault is
-   repeated alone, or at once if nothing cures it. A fault blames nobody if the `control_group` shows an overload.
-   `coverage` decides whether a fault without a violation has tested anything. `reproducers` prints a weakness'
-   scenario as a test.
+5. Confirm. `findings` collects the results. `confirmation` counts a violation as a weakness once it has been seen
+   again, usually when its fault is repeated alone, or at once if nothing cures it. A fault blames nobody if the
+   `control_group` shows an overload. `coverage` decides whether a fault without a violation has tested anything.
+   `reproducers` prints a weakness' scenario as a test.
 """

@@ -1,10 +1,10 @@
-"""Collects what the faults of a run have shown. A weakness counts only once it has been seen again."""
+"""Collects what the faults of a run have shown, and what they have left untested."""
 
 from __future__ import annotations
 
 import dataclasses
-from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections import Counter
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
@@ -13,7 +13,6 @@ from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row
 from evenkeel.base.result.measurement import at_least_as_measured, measured_cell, worst_measurement
 from evenkeel.base.result.plan import (
-    ADVICE,
     Invariant,
     Omission,
     PlanResult,
@@ -27,7 +26,6 @@ from evenkeel.base.result.plan import (
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence
 from evenkeel.base.result.verdict import merge
-from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.record import SetAside
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.checks.verdict import excused
@@ -44,89 +42,60 @@ from evenkeel.chaos.prove import (
     strengths,
 )
 from evenkeel.chaos.prove.comparison import CellOutcome
+from evenkeel.chaos.prove.confirmation import Weaknesses, with_acceptance
 from evenkeel.chaos.prove.diagnosis import diagnose
-from evenkeel.chaos.prove.lost_work import Losses
-from evenkeel.chaos.prove.model import Application, Call, PlannedFault, own_target
+from evenkeel.chaos.prove.model import Application, Call, PlannedFault
 from evenkeel.chaos.prove.repetition import is_repeated_by_rollback
-from evenkeel.chaos.prove.scenarios import DNS, JUDGED_BY_SILENCE
+from evenkeel.chaos.prove.scenarios import JUDGED_BY_SILENCE
 from evenkeel.chaos.prove.scene import Scene
 from evenkeel.chaos.prove.trial import Sighting, Trial
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
 
 MAX_ATTEMPTS = 3  # faults that have a subject's target as their only one
-NOT_REPEATED = "it did not repeat"
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
 UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
-_CAUSES_WITH_SYMPTOMS = {
-    (WeaknessKind.READY_TOO_EARLY, WeaknessKind.FAILED_REQUESTS),
-    (WeaknessKind.CUT_AT_SHUTDOWN, WeaknessKind.FAILED_REQUESTS),
-    (WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS),
-    (WeaknessKind.COUPLED_READINESS, WeaknessKind.NOT_ISOLATED),
-    (WeaknessKind.SLOW_FALLBACK, WeaknessKind.NOT_ISOLATED),
-    (WeaknessKind.MISSING_TIMEOUT, WeaknessKind.NOT_ISOLATED),
-    (WeaknessKind.MISSING_TIMEOUT, WeaknessKind.NO_RECOVERY),
-}
 
 
 @dataclass
 class Findings:
-    """The results of a run so far. `complete` adds its test to a weakness that is confirmed."""
+    """The results of a run so far."""
 
-    complete: Callable[[Application, Sighting], Weakness] = lambda _, sighting: sighting.weakness
+    weaknesses: Weaknesses = field(default_factory=Weaknesses)
     cells: list[CellOutcome] = field(default_factory=list)
     calls: dict[Subject, DependencyOutcome] = field(default_factory=dict)
     tested: dict[Subject, Tested] = field(default_factory=dict)
     unmeasured: dict[Subject, Untested] = field(default_factory=dict)
-    weaknesses: list[Weakness] = field(default_factory=list)
-    suspected: dict[Subject, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
-    alone: set[Subject] = field(default_factory=set)  # these must not share a fault any more
     caveats: set[tuple[coverage.Caveat, str]] = field(default_factory=set)  # each with the service that it is about
     tested_by: dict[str, str] = field(default_factory=dict)  # by service, the real request that a fault has measured
     unsteady: set[str] = field(default_factory=set)  # services that have failed before a fault
     overloads: int = 0
-    _unconfirmed: list[Weakness] = field(default_factory=list)
+    _alone: set[Subject] = field(default_factory=set)  # a shared fault has not measured them
     _conclusions: list[Conclusion] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)  # of those, without their weaknesses
     _silenced: dict[tuple[str, str], Call] = field(default_factory=dict)  # with what their silence has shown
-    _losses: Losses = field(default_factory=Losses)
     _steady: set[str] = field(default_factory=set)  # services that have responded
     _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
-    _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))  # targets, by their shared fault
     _attempts: Counter[Subject] = field(default_factory=Counter)
     _disturbed: Counter[Subject] = field(default_factory=Counter)  # faults during which others changed the target
     _measured_cells: dict[Subject, Cell] = field(default_factory=dict)
 
     @property
+    def alone(self) -> set[Subject]:
+        """The subjects that must not share a fault any more."""
+        return self._alone | self.weaknesses.alone
+
+    @property
     def experiments(self) -> list[Result]:
         """The result of each fault, with a check for each weakness that it has shown."""
-        judged = [(each, _verdict_of(each)) for each in self._losses.merged(self.weaknesses)]
-        judged += [(each, UNKNOWN) for each in self.unconfirmed()]
+        judged = [(each, _verdict_of(each)) for each in self.weaknesses.merged()]
+        judged += [(each, UNKNOWN) for each in self.weaknesses.unconfirmed()]
         return [
             conclusion.with_facts(
                 weaknesses=tuple(_check(each, verdict) for each, verdict in judged if index in each.experiments)
             ).result()
             for index, conclusion in enumerate(self._conclusions)
         ]
-
-    def unconfirmed(self, untested: Iterable[Untested] = ()) -> list[Weakness]:
-        """Return what was seen only once. `untested` says why a fault was not repeated."""
-        reasons = {each.subject: each.reason for each in untested}
-        waiting = [
-            replace(each.weakness, doubt=f"it was not repeated: {reasons.get(subject, 'the run ended')}")
-            for subject, sightings in self.suspected.items()
-            for each in sightings
-        ]
-        return [
-            weakness
-            for weakness in (*self._unconfirmed, *waiting)
-            if self._known(weakness) is None
-            if not self.is_explained(weakness, by=self.weaknesses)
-        ]
-
-    def is_explained(self, weakness: Weakness, *, by: Iterable[Weakness]) -> bool:
-        """Return whether the work that a dependency seems to lose is lost by a caller with one of these weaknesses."""
-        return any(self._losses.explains(other, weakness) for other in by)
 
     def plan_result(self, untested: list[Untested], notes: Sequence[str] = ()) -> PlanResult:
         """Return the outcome for the report."""
@@ -139,21 +108,21 @@ class Findings:
         return PlanResult(
             tested=list(self.tested.values()),
             untested=untested,
-            weaknesses=self._losses.merged(self.weaknesses),
-            unconfirmed=self.unconfirmed(untested),
+            weaknesses=self.weaknesses.merged(),
+            unconfirmed=self.weaknesses.unconfirmed(untested),
             notes=list(notes),
         )
 
     def pending(self, subjects: Iterable[Subject]) -> list[Subject]:
         """Return the subjects whose fault is to be repeated, and those of `subjects` that have not had one."""
         new = (each for each in subjects if each not in self.tested and each not in self.unmeasured)
-        return list(dict.fromkeys([*self.suspected, *new]))
+        return list(dict.fromkeys([*self.weaknesses.suspected, *new]))
 
     def with_lessons(self, application: Application) -> Application:
         """Return the application with what is known of its calls. Each overload halves what may start at once."""
         breaking = {
             (weakness.service, weakness.dependency)
-            for weakness in self.weaknesses
+            for weakness in self.weaknesses.confirmed
             if (weakness.invariant, weakness.kind) == (Invariant.RECOVERY, WeaknessKind.NO_RECOVERY)
         }
         calls = [
@@ -202,19 +171,20 @@ class Findings:
         outcomes = comparison.compare(rows, fault.subjects, result) if fault.scenario else []
         sightings = diagnose(trial, application)
         sightings += limits.exceeded(application, trial, outcomes, sightings)
-        sightings = [self._with_acceptance(application, each) for each in sightings]
+        sightings = [with_acceptance(application, each) for each in sightings]
         sightings = _with_one_culprit([_with_support(application, trial, seen) for seen in sightings])
         if result.interference and sightings:
             self._repeat_undisturbed(fault, shown, excused(result.interference).reason)
             return
         shown = attribution.with_explanations(shown, trial, sightings)
-        is_news = shown.result().verdict is FAIL or any(self._known(each.weakness) is None for each in sightings)
+        has_new_weakness = any(self.weaknesses.known(each.weakness) is None for each in sightings)
+        is_news = shown.result().verdict is FAIL or has_new_weakness
         if is_news and (overload := control_group.overload(trial, application)):
             self._discard(fault, shown, f"the cluster was overloaded: {overload}")
             return
         self._keep(replace(shown, notes=(*shown.notes, *(each.check for each in outcomes))))
         self._add_cells(rows, outcomes)
-        self._losses.add(sightings)
+        self.weaknesses.losses.add(sightings)
         for subject in dict.fromkeys([*fault.subjects, *(each.subject for each in sightings)]):
             seen = [each for each in sightings if each.subject == subject]
             if subject in fault.subjects:
@@ -238,60 +208,8 @@ class Findings:
     def suspect(self, application: Application, sightings: Iterable[Sighting]) -> None:
         """Add what the latest fault has shown for the first time, so that its fault is repeated alone."""
         for sighting in sightings:
-            sighting = _with_experiments(sighting, sighting.weakness.experiments or [len(self._results) - 1])
-            sighting, subject = self._with_acceptance(application, sighting), sighting.subject
-            if known := self._known(sighting.weakness):
-                known.experiments[:] = sorted({*known.experiments, *sighting.weakness.experiments})
-                for scenario, seconds in sighting.weakness.outages.items():
-                    if sighting.weakness.outage_s(scenario) >= known.outage_s(scenario):
-                        known.outages[scenario] = seconds
-            elif sighting.weakness.is_incurable:
-                self._confirm_incurable(application, sighting)
-            elif _needs_no_repetition(sighting) and not sighting.rivals:
-                self._confirm(application, sighting)
-            elif sighting.weakness.is_excused:
-                self._confirm(application, sighting)  # if it did not repeat, a known weakness would end in a doubt
-            elif earlier := self._earlier_damage(sighting):
-                self._confirm(application, _as_intermittent(sighting, earlier))
-            elif self._attempts[subject] < MAX_ATTEMPTS:
-                self.suspected.setdefault(subject, []).append(sighting)
-                self.alone.add(subject)
-            else:
-                self._unconfirmed.append(replace(sighting.weakness, doubt="only the last repetition showed it"))
-
-    def _earlier_damage(self, sighting: Sighting) -> Weakness | None:
-        """Return the same lasting damage from an earlier fault, whose own repetition did not confirm it.
-
-        Failed requests are not confirmed in this way, because two shared faults may each have slowed the cluster down.
-        """
-        if sighting.rivals or sighting.weakness.invariant not in (Invariant.RECOVERY, Invariant.INTEGRITY):
-            return None
-        return next((earlier for earlier in self._unconfirmed if _is_same(earlier, sighting.weakness)), None)
-
-    def _with_acceptance(self, application: Application, sighting: Sighting) -> Sighting:
-        weakness, labels = sighting.weakness, application.services[sighting.weakness.service].labels
-        accepted_by = weakness.accepted_by or application.acceptance.of_weakness(weakness, labels)
-        if sighting.is_advice and application.acceptance.accepts_advice:
-            accepted_by = accepted_by or ADVICE
-        return dataclasses.replace(sighting, weakness=replace(weakness, accepted_by=accepted_by))
-
-    def _confirm(self, application: Application, sighting: Sighting) -> None:
-        self.weaknesses.append(self.complete(application, sighting))
-        if sighting.requests is not None and sighting.requests.is_users and not sighting.requests.entries:
-            # It would disturb a client that may need any service, and so put all targets of a fault under suspicion.
-            hit = sighting.weakness.service, own_target(sighting.subject)
-            self.alone |= {each for each in application.subjects() if own_target(each).partition("=")[0] in hit}
-
-    def _confirm_incurable(self, application: Application, sighting: Sighting) -> None:
-        """Nothing can repeat its fault, so it is reported once, with all targets that may have caused it."""
-        if sighting.rivals:
-            rivals = join_truncated(sorted(rival.replace("=", " -> ") for rival in sighting.rivals))
-            text = f"{sighting.weakness.evidence}; the same fault also hit {rivals}, which may be the cause instead"
-            sighting = dataclasses.replace(sighting, weakness=replace(sighting.weakness, evidence=text))
-        self._confirm(application, sighting)
-
-    def _known(self, weakness: Weakness) -> Weakness | None:
-        return next((each for each in self.weaknesses if _is_same(each, weakness)), None)
+            may_repeat = self._attempts[sighting.subject] < MAX_ATTEMPTS
+            self.weaknesses.add(application, sighting, latest=len(self._results) - 1, may_repeat=may_repeat)
 
     def _conclude(
         self,
@@ -302,7 +220,7 @@ class Findings:
         cells: Sequence[CellOutcome],
     ) -> None:
         if not seen and subject not in self.alone and coverage.may_show_more_alone(application, trial, subject):
-            self.alone.add(subject)
+            self._alone.add(subject)
             return
         is_harmless = all(sighting.weakness.is_advice for sighting in seen)
         if is_harmless and coverage.was_masked(application, trial, subject):
@@ -315,25 +233,13 @@ class Findings:
         if subject.stage in JUDGED_BY_SILENCE:
             omission = omission or self._doubt_about_isolation(application, trial, subject)
         verdicts = [self._results[-1].verdict, *([Verdict.WAIVED] if is_waived else [])]
-        for earlier in self.suspected.pop(subject, []):
-            again = next((each for each in seen if _is_same(each.weakness, earlier.weakness)), None)
-            if again is None and omission is None and self._may_be_of_rival(earlier, is_clear=not seen):
-                continue
-            if again is None:
-                doubt = f"its repetition showed nothing, because {omission.reason}" if omission else NOT_REPEATED
-                self._unconfirmed.append(replace(earlier.weakness, doubt=doubt))
-                verdicts.append(UNKNOWN if self._known(earlier.weakness) is None else PASS)
-            elif self._known(earlier.weakness) is None:
-                is_symptom = (earlier.weakness.kind, again.weakness.kind) in _CAUSES_WITH_SYMPTOMS
-                best = earlier if is_symptom and not earlier.rivals else again
-                best = dataclasses.replace(best, watch_s=earlier.watch_s, hold_s=max(earlier.hold_s, again.hold_s))
-                self._confirm(application, _with_experiments(best, earlier.weakness.experiments))
+        verdicts += self.weaknesses.compare_repetition(application, subject, seen, omission)
         self.suspect(application, seen)
         if subject.stage is Stage.SILENT:
             self._add_call(application, trial, subject, is_measured=omission is None)
-        if subject in self.suspected:
+        if subject in self.weaknesses.suspected:
             return
-        known = [self._known(each.weakness) for each in seen]
+        known = [self.weaknesses.known(each.weakness) for each in seen]
         verdicts += [UNKNOWN if each is None else _verdict_of(each) for each in known]
         self.tested.pop(subject, None)
         self.unmeasured.pop(subject, None)
@@ -372,12 +278,6 @@ class Findings:
         reason = "requests failed, and no silence has shown whether they need the dependency"
         return Untested(subject, Omission.NOT_MEASURED, reason)
 
-    def _may_be_of_rival(self, earlier: Sighting, *, is_clear: bool) -> bool:
-        """Note whether a target of a shared fault showed nothing alone. Return whether a rival may be to blame."""
-        cleared = self._cleared[earlier.weakness.experiments[0]]
-        cleared.update([own_target(earlier.subject)] if is_clear else [])
-        return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)
-
     def _skip_pointless(self, application: Application, trial: Trial, subject: Subject) -> None:
         """Leave out the stages that can show nothing, given what is known by now."""
         if subject.stage is Stage.SILENT and trial.fault.target_of(subject) in trial.unused:
@@ -388,15 +288,15 @@ class Findings:
                 self.unmeasured[other] = Untested(other, Omission.UNSUPPORTED, coverage.UNUSED)
         for call in self.with_lessons(application).calls:
             for abrupt in map(call.subject, (application.loss_stage(call), Stage.LOST_RESPONSES)):
-                if call.breaks_caller and self.pending([abrupt]) and abrupt not in self.suspected:
+                if call.breaks_caller and self.pending([abrupt]) and abrupt not in self.weaknesses.suspected:
                     reason = "it already stays broken after another fault on that dependency; fix that first"
                     self.unmeasured[abrupt] = Untested(abrupt, Omission.UNSUPPORTED, reason)
 
     def give_up(self, subject: Subject, reason: str) -> None:
         """List a subject as not measured, so that it gets no further fault."""
-        sightings = self.suspected.pop(subject, [])
-        reason = f"its fault could not be repeated: {reason}" if sightings else reason
-        self._unconfirmed += [replace(sighting.weakness, doubt=reason) for sighting in sightings]
+        if subject in self.weaknesses.suspected:
+            reason = f"its fault could not be repeated: {reason}"
+            self.weaknesses.give_up(subject, reason)
         self.tested.pop(subject, None)
         self.unmeasured[subject] = Untested(subject, Omission.NOT_MEASURED, reason)
 
@@ -404,7 +304,7 @@ class Findings:
         """Keep a fault's result without letting it blame anything. Its subjects get a smaller fault."""
         self.overloads += 1
         self._unclear.update(fault.subjects)
-        self.alone.update(fault.subjects if fault.procedure.is_held else ())  # these start no pods
+        self._alone.update(fault.subjects if fault.procedure.is_held else ())  # these start no pods
         given_up = [subject for subject in fault.subjects if self._attempts[subject] >= MAX_ATTEMPTS - 1]
         for subject in given_up:
             self.give_up(subject, reason)
@@ -415,7 +315,7 @@ class Findings:
         self._attempts.subtract(fault.subjects if len(fault.targets) == 1 else ())
         self._disturbed.update(fault.subjects)
         self._unclear.update(fault.subjects)
-        self.alone.update(() if fault.hits_nodes else fault.subjects)
+        self._alone.update(() if fault.hits_nodes else fault.subjects)
         result = shown.result()
         is_final = bool(result.stop_reason or (result.injected and not result.healed))
         given_up = [subject for subject in fault.subjects if is_final or self._disturbed[subject] >= MAX_ATTEMPTS]
@@ -465,19 +365,6 @@ def _with_one_culprit(sightings: Sequence[Sighting]) -> list[Sighting]:
     return merged
 
 
-def _as_intermittent(sighting: Sighting, earlier: Weakness) -> Sighting:
-    weakness = replace(
-        sighting.weakness,
-        experiments=sorted({*earlier.experiments, *sighting.weakness.experiments}),
-        evidence=f"{sighting.weakness.evidence}; it does not happen in every such fault",
-    )
-    return dataclasses.replace(sighting, weakness=weakness, is_intermittent=True)
-
-
-def _needs_no_repetition(sighting: Sighting) -> bool:
-    return sighting.is_predicted or sighting.is_repeated or sighting.weakness.is_advice
-
-
 def _verdict_of(weakness: Weakness) -> Verdict:
     return Verdict.WAIVED if weakness.accepted_by else FAIL
 
@@ -486,24 +373,3 @@ def _check(weakness: Weakness, verdict: Verdict) -> Check:
     doubt = f". Not confirmed: {weakness.doubt}" if weakness.doubt else ""
     message = describe_weakness(weakness).removesuffix(".") + doubt
     return Check(name=weakness.kind, subject=weakness.service, verdict=verdict, message=message)
-
-
-def _with_experiments(sighting: Sighting, indexes: Sequence[int]) -> Sighting:
-    return dataclasses.replace(sighting, weakness=replace(sighting.weakness, experiments=sorted(set(indexes))))
-
-
-def _is_same(first: Weakness, second: Weakness) -> bool:
-    """Return whether both are one weakness, also if only one of them shows the cause of its failed requests."""
-    kinds = {first.kind, second.kind}
-    if kinds == {WeaknessKind.LIMIT_EXCEEDED} and bool(first.accepted_by) != bool(second.accepted_by):
-        return False  # an accepted outage does not excuse a longer one, or that of another scenario
-    if first.is_advice and not second.is_advice:
-        return False  # nor does advice on a long timeout excuse a call that never ends
-    if first.key == second.key:
-        return True
-    is_symptom = any(kinds == set(pair) for pair in _CAUSES_WITH_SYMPTOMS)
-    # Without DNS, a service loses all that it calls by name.
-    dependencies = {first.dependency, second.dependency}
-    is_dns_for_other = DNS in dependencies and "" not in dependencies and first.accepted_by == second.accepted_by
-    is_same_place = first.service == second.service and (len(dependencies) == 1 or is_dns_for_other)
-    return is_same_place and first.invariant is second.invariant and (len(kinds) == 1 or is_symptom)

@@ -33,6 +33,7 @@ from evenkeel.chaos.experiment.conclusion import grafana, history_file
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.prove import durations, estimation, health, peak_load, recording, reproducers
+from evenkeel.chaos.prove.confirmation import Weaknesses
 from evenkeel.chaos.prove.dependency_observation import observe_cluster, single_process_services, unknown_calls
 from evenkeel.chaos.prove.evidence import OutputReader
 from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
@@ -92,7 +93,7 @@ class PlanRun:
         deadline = time.monotonic() + seconds
         self.scope = scope
         self.settings = settings
-        self.findings = Findings(self._complete)
+        self.findings = Findings(Weaknesses(self._complete))
         self.observations: Observations | None = None
         self.plan = Plan([], [])
         self._start_s: dict[str, float] = {}  # a pod that a fault has made unready seems to have started only then
@@ -295,10 +296,10 @@ class PlanRun:
         self._replanner.separate(self.findings.alone)
         is_stale = latest.kind is Stage.SILENT or latest.hits_nodes  # other faults change little but the placement
         if not is_stale:
-            self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.suspected)
+            self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.weaknesses.suspected)
         if is_stale or (self.plan.faults and self.plan.faults[0].hits_nodes):
             self.estimates = self._estimate()
-            self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.suspected)
+            self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.weaknesses.suspected)
 
     def untested(self, stop_reason: str) -> list[Untested]:
         """Return the subjects without a result. `stop_reason` applies to those that the plan still has."""
@@ -349,7 +350,7 @@ class PlanRun:
     def _run_fault(self, fault: PlannedFault) -> None:
         application = self.application
         offered = peak_load.offer(self.estimates, fault, self.settings)
-        suspected = [each for subject in fault.subjects for each in self.findings.suspected.get(subject, ())]
+        suspected = [each for subject in fault.subjects for each in self.findings.weaknesses.suspected.get(subject, ())]
         hold_s = min(max((each.hold_s for each in suspected), default=0.0), self._replanner.remaining_s)
         fault = dataclasses.replace(fault, recovery_s=max(fault.recovery_s, hold_s))
         started = time.monotonic()
@@ -372,7 +373,7 @@ class PlanRun:
         shown = history_file.keep(history, shown, self.settings.run_directory, blocks[0].run.id)
         if shown.record.injected:
             self._disturbed_until |= dict.fromkeys(self._blast_radius(fault), time.monotonic())
-        known = len(self.findings.weaknesses)
+        known = len(self.findings.weaknesses.confirmed)
         self.findings.add(application, fault, shown, trial)
         results = self.findings.experiments
         if trial is not None:
@@ -391,21 +392,21 @@ class PlanRun:
 
     def _outcome(self, fault: PlannedFault, results: Sequence[Result], known: int) -> str:
         """Describe the latest fault, before which `known` weaknesses were confirmed."""
-        confirmed = self.findings.weaknesses
+        confirmed = self.findings.weaknesses.confirmed
 
         def name(weakness: Weakness) -> str:
             return f"{weakness.kind} in {weakness.service.removeprefix(self.scope.prefix)}"
 
         def shown_now(weaknesses: Iterable[Weakness]) -> str:
             shown = (weakness for weakness in weaknesses if len(results) - 1 in weakness.experiments)
-            own = (weakness for weakness in shown if not self.findings.is_explained(weakness, by=confirmed))
+            own = (weakness for weakness in shown if not self.findings.weaknesses.is_explained(weakness, by=confirmed))
             return ", ".join(map(name, own))
 
-        suspected = (each.weakness for sightings in self.findings.suspected.values() for each in sightings)
+        suspected = (each.weakness for sightings in self.findings.weaknesses.suspected.values() for each in sightings)
         new, earlier = confirmed[known:], confirmed[:known]
         shown = {
             "confirmed": shown_now(weakness for weakness in new if not weakness.is_advice),
-            "withdrawn": ", ".join(name(old) for old in earlier if self.findings.is_explained(old, by=new)),
+            "withdrawn": ", ".join(name(old) for old in earlier if self.findings.weaknesses.is_explained(old, by=new)),
             "advice": shown_now(weakness for weakness in new if weakness.is_advice),
             "to be repeated": shown_now(suspected),
             "seen again": shown_now(earlier),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from math import ceil, inf
@@ -205,12 +205,14 @@ class Repairer:
     ) -> tuple[dict[str, str], set[str]]:
         """Restart one service after another. Return whose restart has cured each journey, and the other journeys."""
         cured: dict[str, str] = {}
-        likeliest_first = self._possible_cures(application, trial.fault, broken)
-        untried = set(likeliest_first) - {*trial.restarted, *application.failing}
+        entries = [self.traffic.entries(journey) for journey in broken]
+        earlier = {self.cures[journey] for journey in broken if journey in self.cures}
+        likeliest_first = _possible_cures(application, trial.fault, entries, earlier)
+        spared = {*trial.restarted, *application.failing}
+        untried = set(likeliest_first) - spared
         # If a journey connects to only one service, that is as broken as one whose probes fail.
-        entries = (self.traffic.entries(journey) for journey in broken)
         unhealthy = {name for known in entries if len(known) == 1 for name in known}
-        for name in self._candidates(likeliest_first, {*trial.restarted, *application.failing}, unhealthy):
+        for name in self._candidates(likeliest_first, spared, unhealthy):
             if not broken or not self._try_restart(application, name):
                 break
             untried.remove(name)
@@ -220,23 +222,6 @@ class Repairer:
         if not untried:
             self._searched_in_vain |= broken
         return cured, broken
-
-    def _possible_cures(self, application: Application, fault: PlannedFault, journeys: set[str]) -> list[str]:
-        """Return the services whose restart may cure these journeys, the likeliest first.
-
-        The last are callers that the fault should not have disturbed, such as a worker that has become stuck late.
-        """
-        earlier = {self.cures.get(journey) for journey in journeys}
-        entries = [self.traffic.entries(journey) for journey in journeys]
-        curable = _curable(application, fault)
-        disturbed = {name for name in curable if any(application.may_need(known, [name]) for known in entries)}
-        connected = application.connected_to({entry for known in entries for entry in known})
-        undisturbed = (connected & _callers(application)) - application.affected(fault)
-        likeliest_first = sorted(
-            disturbed or curable,
-            key=lambda name: (name not in earlier, bool(application.services[name].app.service), name),
-        )
-        return [*likeliest_first, *sorted(undisturbed)]
 
     def _candidates(
         self, names: Iterable[str], spared: Collection[str], unhealthy: Collection[str] = ()
@@ -264,6 +249,25 @@ class Repairer:
         finally:
             self.undisturbed_since = time.monotonic()
         return not self.was_interrupted()
+
+
+def _possible_cures(
+    application: Application, fault: PlannedFault, entries: Sequence[Collection[str]], earlier: Collection[str]
+) -> list[str]:
+    """Return the services whose restart may cure the journeys with these entries, the likeliest first.
+
+    The first have cured them `earlier`. The last are callers that the fault should not have disturbed, such as a
+    worker that has become stuck late.
+    """
+    curable = _curable(application, fault)
+    disturbed = {name for name in curable if any(application.may_need(known, [name]) for known in entries)}
+    connected = application.connected_to({entry for known in entries for entry in known})
+    undisturbed = (connected & _callers(application)) - application.affected(fault)
+    likeliest_first = sorted(
+        disturbed or curable,
+        key=lambda name: (name not in earlier, bool(application.services[name].app.service), name),
+    )
+    return [*likeliest_first, *sorted(undisturbed)]
 
 
 def _curable(application: Application, fault: PlannedFault) -> set[str]:

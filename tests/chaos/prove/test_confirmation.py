@@ -65,7 +65,9 @@ def in_turn(*sent: Requests) -> Callable[[PlannedFault], Trial]:
 
 def kinds(run: Rehearsal) -> tuple[list[WeaknessKind], list[WeaknessKind]]:
     """Return those of the confirmed weaknesses, and those of the others."""
-    return [each.kind for each in run.findings.weaknesses], [each.kind for each in run.findings.unconfirmed()]
+    return [each.kind for each in run.findings.weaknesses.confirmed], [
+        each.kind for each in run.findings.weaknesses.unconfirmed()
+    ]
 
 
 def test_a_weakness_that_repeats_alone_is_named_once_and_fails_its_faults_and_the_run() -> None:
@@ -96,7 +98,7 @@ def test_only_lasting_damage_is_confirmed_by_another_fault_after_it_did_not_repe
         return trial(planned, requests(WEB, BLIP), journey())
 
     run = Rehearsal(shop, ROLLOUT, Scenario.POD if is_lasting else Scenario.DRAIN).run(record)
-    confirmed = [(weakness.kind, weakness.experiments) for weakness in run.findings.weaknesses]
+    confirmed = [(weakness.kind, weakness.experiments) for weakness in run.findings.weaknesses.confirmed]
     assert (confirmed, run.exit_code) == (([(WeaknessKind.WORK_LOST, [0, 2])], 1) if is_lasting else ([], 5))
 
 
@@ -115,8 +117,8 @@ def loses_work_with_api(planned: PlannedFault) -> Trial:
 def test_the_targets_of_a_fault_that_can_not_tell_them_apart_are_tested_again_alone() -> None:
     run = Rehearsal(PAIR, ROLLOUT).run(loses_work_with_api)
     assert Counter(each.targets for each in run.faults) == {(API, WEB): 1, (API,): 1, (WEB,): 1}
-    assert [each.key for each in run.findings.weaknesses] == [(WeaknessKind.WORK_LOST, API, "")]
-    assert not run.findings.unconfirmed()
+    assert [each.key for each in run.findings.weaknesses.confirmed] == [(WeaknessKind.WORK_LOST, API, "")]
+    assert not run.findings.weaknesses.unconfirmed()
 
 
 def test_what_only_a_shared_fault_shows_is_not_confirmed_and_no_pass() -> None:
@@ -149,7 +151,7 @@ def test_calls_that_shared_a_fault_in_which_a_journey_failed_are_blocked_again_a
     run = Rehearsal(shop, Stage.SILENT).run(
         lambda planned: trial(planned, journey(*[Failing(1, 20)] * (f"{API}={DB}" in planned.targets)))
     )
-    assert [each.key for each in run.findings.weaknesses] == [(WeaknessKind.HIDDEN_DEPENDENCY, API, DB)]
+    assert [each.key for each in run.findings.weaknesses.confirmed] == [(WeaknessKind.HIDDEN_DEPENDENCY, API, DB)]
 
 
 @pytest.mark.parametrize("cpu_wait", [0, 0.95], ids=["ambiguous", "overloaded"])
@@ -252,7 +254,7 @@ def test_the_outage_of_a_caller_is_blamed_on_the_service_that_was_hit(calls: str
     run = Rehearsal(application(web, service(DB, pod), calls=calls), Scenario.POD)
     broken = requests(WEB, Failing(0, 14)), requests(DB, Failing(0, db_out_s))
     run.run(lambda each: trial(each, *(broken if DB in each.targets else (requests(WEB), requests(DB)))))
-    assert [each.key for each in run.findings.weaknesses] == [(WeaknessKind.LIMIT_EXCEEDED, DB, "")]
+    assert [each.key for each in run.findings.weaknesses.confirmed] == [(WeaknessKind.LIMIT_EXCEEDED, DB, "")]
 
 
 @pytest.mark.parametrize(
@@ -274,7 +276,7 @@ def test_a_known_weakness_needs_no_repetition_and_hides_no_new_one() -> None:
     run = Rehearsal(dataclasses.replace(PAIR, acceptance=Acceptance(recorded=Baseline(1, (known,)))), ROLLOUT)
     run.run(lambda each: trial(each, *(requests(name, BLIP) for name in each.targets)))
     assert [each.targets for each in run.faults] == [(API, WEB), (API,)]
-    assert [each.service for each in run.findings.weaknesses] == [WEB, API]
+    assert [each.service for each in run.findings.weaknesses.confirmed] == [WEB, API]
 
 
 def test_one_fault_of_a_required_scenario_and_its_repetition_are_outside_the_time_limit() -> None:
@@ -291,8 +293,8 @@ def test_one_fault_of_a_required_scenario_and_its_repetition_are_outside_the_tim
 def test_failures_that_a_longer_baseline_shows_too_are_not_confirmed() -> None:
     sent = requests(WEB, Failing(15, 15.5))
     run = Rehearsal(ALONE, ROLLOUT).run(shows(sent), time_for=1)
-    assert [each.is_faint for suspected in run.findings.suspected.values() for each in suspected] == [True]
-    assert not run.run(shows(sent, noise={sent.name: 0.01})).findings.weaknesses
+    assert [each.is_faint for suspected in run.findings.weaknesses.suspected.values() for each in suspected] == [True]
+    assert not run.run(shows(sent, noise={sent.name: 0.01})).findings.weaknesses.confirmed
 
 
 def with_history(sent: Requests, **fields: Any) -> Requests:
@@ -420,7 +422,7 @@ def test_a_run_ends_and_accounts_for_every_subject_whatever_its_faults_show(seed
     run = Rehearsal(shop).run(record, time_for=most)
     assert len(run.faults) < most
     assert {*run.findings.tested, *(each.subject for each in run.untested)} >= set(shop.subjects())
-    assert run.exit_code == (1 if run.findings.weaknesses else 5)
+    assert run.exit_code == (1 if run.findings.weaknesses.confirmed else 5)
 
 
 @pytest.mark.parametrize(("dependency", "code"), [(health_checks(DB, refused(0.5, 20)), 0), (health_checks(DB), 5)])

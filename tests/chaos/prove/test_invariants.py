@@ -62,7 +62,7 @@ def found(recorded: Trial, shop: Application = SHOP) -> list[tuple[Invariant | N
 
 
 def keys(run: Rehearsal) -> list[tuple[str, str, str]]:
-    return [weakness.key for weakness in run.findings.weaknesses]
+    return [weakness.key for weakness in run.findings.weaknesses.confirmed]
 
 
 def by_kind(**failing: Failing) -> Callable[[PlannedFault], Trial]:
@@ -198,7 +198,7 @@ def test_one_failure_of_a_journey_blames_no_service_that_it_is_not_known_to_need
 @pytest.mark.parametrize("entries", [BUYS_FROM_WEB, frozenset()], ids=["one suspect", "several"])
 def test_a_journey_that_nothing_cures_is_one_weakness_without_a_repetition(entries: frozenset[str]) -> None:
     run = Rehearsal(SHOP, Scenario.POD).run(damage_by(DB, journey_through(entries, Failing(1)), incurable=["buy"]))
-    [weakness] = run.findings.weaknesses
+    [weakness] = run.findings.weaknesses.confirmed
     assert (weakness.invariant, weakness.is_incurable, run.exit_code) == (Invariant.RECOVERY, True, 1)
     assert DB in f"{weakness.service} {weakness.evidence}"
     assert sum(DB in planned.targets for planned in run.faults) == 1
@@ -260,7 +260,7 @@ def test_a_restart_in_a_shared_fault_casts_no_doubt_on_the_innocent_dependency()
     run = Rehearsal(shop, Scenario.POD).run(
         lambda planned: trial(planned, requests(WEB), pods=[old_pod(WEB, restarts=[4] * (DB in planned.targets))])
     )
-    assert (keys(run), run.findings.unconfirmed()) == ([(Kind.RESTARTS, WEB, DB)], [])
+    assert (keys(run), run.findings.weaknesses.unconfirmed()) == ([(Kind.RESTARTS, WEB, DB)], [])
 
 
 @pytest.mark.parametrize(("status", "kinds"), [(503, []), (401, [Kind.STATE_LOST])])

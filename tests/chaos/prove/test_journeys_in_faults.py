@@ -80,7 +80,7 @@ def test_a_cell_shows_the_failures_of_a_journey_although_all_probes_succeed(
 def test_no_finite_entry_of_the_baseline_accepts_an_outage_that_only_the_rollback_ended(tmp_path: Path) -> None:
     shop = application(service(WEB, cell(Scenario.NODE, allowed_s=8)))
     run = Rehearsal(shop, Scenario.NODE).run(lambda fault: trial(fault, requests(WEB), journey(Failing(1, 22))))
-    [endless] = run.findings.weaknesses
+    [endless] = run.findings.weaknesses.confirmed
 
     def accepts(recorded: Weakness) -> bool:
         (file := tmp_path / "baseline.yaml").write_text(f"version: 1\nfindings:\n{baseline_line(recorded, date.max)}")

@@ -44,12 +44,15 @@ def rehearse(kind: Scenario | Stage, target: str, *damaged: Requests, **fields: 
 
 
 def keys(run: Rehearsal) -> list[tuple[str, str, str]]:
-    return [weakness.key for weakness in run.findings.weaknesses]
+    return [weakness.key for weakness in run.findings.weaknesses.confirmed]
 
 
 def test_a_container_that_never_starts_again_is_a_weakness_although_no_request_fails() -> None:
     run = rehearse(Stage.CRASH, WEB, failing={WEB}, restarted={WEB: True}, output={WEB: ["in use"], DB: ["other"]})
-    assert (keys(run), run.findings.weaknesses[0].output) == ([(WeaknessKind.NO_RECOVERY, WEB, "")], ["in use"])
+    assert (keys(run), run.findings.weaknesses.confirmed[0].output) == (
+        [(WeaknessKind.NO_RECOVERY, WEB, "")],
+        ["in use"],
+    )
 
 
 def test_requests_may_fail_only_for_as_long_as_dns_does() -> None:
@@ -75,8 +78,8 @@ def test_work_that_is_wrong_until_a_caller_restarts_is_one_weakness_with_the_mes
 
     run = rehearse(Scenario.ROLLOUT, DB, work={"buy": settle([check], 5, 0)}, resumed={"buy": WEB})
     assert keys(run) == [(WeaknessKind.WORK_LOST, WEB, "")]
-    assert "delivered twice" in run.findings.weaknesses[0].evidence
-    assert "hunter2" not in run.findings.weaknesses[0].evidence
+    assert "delivered twice" in run.findings.weaknesses.confirmed[0].evidence
+    assert "hunter2" not in run.findings.weaknesses.confirmed[0].evidence
 
 
 @pytest.mark.parametrize(("control", "faults"), [((), 1), ((Failing(9, 9.5),), 2)], ids=["steady", "unsteady"])
@@ -108,12 +111,15 @@ def test_advice_on_a_timeout_does_not_excuse_a_caller_that_hangs_for_good() -> N
         return trial(planned, requests(WEB, hanging(1)), restarted={WEB: True})
 
     run = Rehearsal(SHOP, Stage.SILENT, Stage.GONE).run(record)
-    assert ([weakness.accepted_by for weakness in run.findings.weaknesses], run.exit_code) == ([ADVICE, ""], 1)
+    assert ([weakness.accepted_by for weakness in run.findings.weaknesses.confirmed], run.exit_code) == (
+        [ADVICE, ""],
+        1,
+    )
 
 
 def test_advice_does_not_hide_a_gap_in_the_measurement() -> None:
     run = rehearse(Stage.SILENT, f"{WEB}={DB}", requests(WEB, hanging(1, 20)), work={"buy": Settlement(9, 0, "hung")})
-    assert ([weakness.accepted_by for weakness in run.findings.weaknesses], run.exit_code) == ([ADVICE], 5)
+    assert ([weakness.accepted_by for weakness in run.findings.weaknesses.confirmed], run.exit_code) == ([ADVICE], 5)
 
 
 def test_only_a_few_new_log_lines_are_quoted_and_no_credential() -> None:

@@ -73,7 +73,7 @@ def test_a_restart_judges_the_recovery_of_the_caller_and_fills_no_cell(
     estimated = estimates()
     run = Rehearsal(estimated.application, Stage.RESTARTED)
     run.run(lambda planned: trial(planned, requests(WEB, failing), journey(), **fields), fault="F-02")
-    assert ([weakness.key for weakness in run.findings.weaknesses], run.exit_code) == (found, code)
+    assert ([weakness.key for weakness in run.findings.weaknesses.confirmed], run.exit_code) == (found, code)
     assert not any(cell.measured for cell in run.findings.with_measurements(estimated.matrix).rows[0].cells)
 
 

@@ -152,7 +152,9 @@ class Rehearsal:
         while True:
             application = findings.with_lessons(self.application)
             constraints = Constraints(
-                alone=findings.alone, first=findings.suspected, seconds=inf if len(self.faults) < time_for else 0
+                alone=findings.alone,
+                first=findings.weaknesses.suspected,
+                seconds=inf if len(self.faults) < time_for else 0,
             )
             plan = make_plan(application, findings.pending(self._subjects), constraints)
             if not plan.faults:

@@ -1,0 +1,192 @@
+"""Decides when a sighting counts as a weakness: usually once its fault has been repeated, and has shown it again."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.plan import ADVICE, Invariant, Subject, Untested, Weakness, WeaknessKind
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.prove.lost_work import Losses
+from evenkeel.chaos.prove.model import Application, own_target
+from evenkeel.chaos.prove.scenarios import DNS
+from evenkeel.chaos.prove.trial import Sighting
+from evenkeel.chaos.result import PASS, UNKNOWN, Verdict
+
+NOT_REPEATED = "it did not repeat"
+_CAUSES_WITH_SYMPTOMS = {
+    (WeaknessKind.READY_TOO_EARLY, WeaknessKind.FAILED_REQUESTS),
+    (WeaknessKind.CUT_AT_SHUTDOWN, WeaknessKind.FAILED_REQUESTS),
+    (WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS),
+    (WeaknessKind.COUPLED_READINESS, WeaknessKind.NOT_ISOLATED),
+    (WeaknessKind.SLOW_FALLBACK, WeaknessKind.NOT_ISOLATED),
+    (WeaknessKind.MISSING_TIMEOUT, WeaknessKind.NOT_ISOLATED),
+    (WeaknessKind.MISSING_TIMEOUT, WeaknessKind.NO_RECOVERY),
+}
+
+
+@dataclass
+class Weaknesses:
+    """The weaknesses that a run has seen so far. `complete` adds its test to one that is confirmed."""
+
+    complete: Callable[[Application, Sighting], Weakness] = lambda _, sighting: sighting.weakness
+    confirmed: list[Weakness] = field(default_factory=list)
+    suspected: dict[Subject, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
+    alone: set[Subject] = field(default_factory=set)  # in a shared fault, these would hide which target is to blame
+    losses: Losses = field(default_factory=Losses)
+    _unconfirmed: list[Weakness] = field(default_factory=list)
+    _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))  # targets, by their shared fault
+
+    def merged(self) -> list[Weakness]:
+        """Return the confirmed weaknesses, with one for each bug."""
+        return self.losses.merged(self.confirmed)
+
+    def unconfirmed(self, untested: Iterable[Untested] = ()) -> list[Weakness]:
+        """Return what was seen only once. `untested` says why a fault was not repeated."""
+        reasons = {each.subject: each.reason for each in untested}
+        waiting = [
+            replace(each.weakness, doubt=f"it was not repeated: {reasons.get(subject, 'the run ended')}")
+            for subject, sightings in self.suspected.items()
+            for each in sightings
+        ]
+        return [
+            weakness
+            for weakness in (*self._unconfirmed, *waiting)
+            if self.known(weakness) is None
+            if not self.is_explained(weakness, by=self.confirmed)
+        ]
+
+    def is_explained(self, weakness: Weakness, *, by: Iterable[Weakness]) -> bool:
+        """Return whether the work that a dependency seems to lose is lost by a caller with one of these weaknesses."""
+        return any(self.losses.explains(other, weakness) for other in by)
+
+    def known(self, weakness: Weakness) -> Weakness | None:
+        """Return the confirmed weakness that is the same as this one."""
+        return next((each for each in self.confirmed if _is_same(each, weakness)), None)
+
+    def add(self, application: Application, sighting: Sighting, *, latest: int, may_repeat: bool) -> None:
+        """Confirm a sighting, or ask for its fault to be repeated alone. `latest` is the index of the latest fault."""
+        sighting = with_acceptance(application, _with_experiments(sighting, sighting.weakness.experiments or [latest]))
+        weakness = sighting.weakness
+        if known := self.known(weakness):
+            known.experiments[:] = sorted({*known.experiments, *weakness.experiments})
+            for scenario, seconds in weakness.outages.items():
+                if weakness.outage_s(scenario) >= known.outage_s(scenario):
+                    known.outages[scenario] = seconds
+        elif weakness.is_incurable:
+            self._confirm_incurable(application, sighting)
+        elif _needs_no_repetition(sighting) and not sighting.rivals:
+            self._confirm(application, sighting)
+        elif weakness.is_excused:
+            self._confirm(application, sighting)  # if it did not repeat, a known weakness would end in a doubt
+        elif earlier := self._earlier_damage(sighting):
+            self._confirm(application, _as_intermittent(sighting, earlier))
+        elif may_repeat:
+            self.suspected.setdefault(sighting.subject, []).append(sighting)
+            self.alone.add(sighting.subject)
+        else:
+            self._unconfirmed.append(replace(weakness, doubt="only the last repetition showed it"))
+
+    def compare_repetition(
+        self, application: Application, subject: Subject, seen: Sequence[Sighting], omission: Untested | None
+    ) -> list[Verdict]:
+        """Confirm each suspicion about a subject that is among what its latest fault has `seen`, and drop the others.
+
+        Return a verdict for each dropped one that no other target of its fault may have caused.
+        """
+        verdicts = []
+        for earlier in self.suspected.pop(subject, []):
+            again = next((each for each in seen if _is_same(each.weakness, earlier.weakness)), None)
+            if again is None and omission is None and self._may_be_of_rival(earlier, is_clear=not seen):
+                continue
+            if again is None:
+                doubt = f"its repetition showed nothing, because {omission.reason}" if omission else NOT_REPEATED
+                self._unconfirmed.append(replace(earlier.weakness, doubt=doubt))
+                verdicts.append(UNKNOWN if self.known(earlier.weakness) is None else PASS)
+            elif self.known(earlier.weakness) is None:
+                is_symptom = (earlier.weakness.kind, again.weakness.kind) in _CAUSES_WITH_SYMPTOMS
+                best = earlier if is_symptom and not earlier.rivals else again
+                best = dataclasses.replace(best, watch_s=earlier.watch_s, hold_s=max(earlier.hold_s, again.hold_s))
+                self._confirm(application, _with_experiments(best, earlier.weakness.experiments))
+        return verdicts
+
+    def give_up(self, subject: Subject, doubt: str) -> None:
+        """Leave the suspicions about a subject unconfirmed, because its fault can't be repeated."""
+        self._unconfirmed += [replace(sighting.weakness, doubt=doubt) for sighting in self.suspected.pop(subject, [])]
+
+    def _earlier_damage(self, sighting: Sighting) -> Weakness | None:
+        """Return the same lasting damage from an earlier fault, whose own repetition did not confirm it.
+
+        Failed requests are not confirmed in this way, because two shared faults may each have slowed the cluster down.
+        """
+        if sighting.rivals or sighting.weakness.invariant not in (Invariant.RECOVERY, Invariant.INTEGRITY):
+            return None
+        return next((earlier for earlier in self._unconfirmed if _is_same(earlier, sighting.weakness)), None)
+
+    def _confirm(self, application: Application, sighting: Sighting) -> None:
+        self.confirmed.append(self.complete(application, sighting))
+        if sighting.requests is not None and sighting.requests.is_users and not sighting.requests.entries:
+            # It would disturb a client that may need any service, and so put all targets of a fault under suspicion.
+            hit = sighting.weakness.service, own_target(sighting.subject)
+            self.alone |= {each for each in application.subjects() if own_target(each).partition("=")[0] in hit}
+
+    def _confirm_incurable(self, application: Application, sighting: Sighting) -> None:
+        """Nothing can repeat its fault, so it is reported once, with all targets that may have caused it."""
+        if sighting.rivals:
+            rivals = join_truncated(sorted(rival.replace("=", " -> ") for rival in sighting.rivals))
+            text = f"{sighting.weakness.evidence}; the same fault also hit {rivals}, which may be the cause instead"
+            sighting = dataclasses.replace(sighting, weakness=replace(sighting.weakness, evidence=text))
+        self._confirm(application, sighting)
+
+    def _may_be_of_rival(self, earlier: Sighting, *, is_clear: bool) -> bool:
+        """Note whether a target of a shared fault showed nothing alone. Return whether a rival may be to blame."""
+        cleared = self._cleared[earlier.weakness.experiments[0]]
+        cleared.update([own_target(earlier.subject)] if is_clear else [])
+        return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)
+
+
+def with_acceptance(application: Application, sighting: Sighting) -> Sighting:
+    """Return the sighting with the baseline entry or the policy that accepts its weakness, if there is one."""
+    weakness, labels = sighting.weakness, application.services[sighting.weakness.service].labels
+    accepted_by = weakness.accepted_by or application.acceptance.of_weakness(weakness, labels)
+    if sighting.is_advice and application.acceptance.accepts_advice:
+        accepted_by = accepted_by or ADVICE
+    return dataclasses.replace(sighting, weakness=replace(weakness, accepted_by=accepted_by))
+
+
+def _as_intermittent(sighting: Sighting, earlier: Weakness) -> Sighting:
+    weakness = replace(
+        sighting.weakness,
+        experiments=sorted({*earlier.experiments, *sighting.weakness.experiments}),
+        evidence=f"{sighting.weakness.evidence}; it does not happen in every such fault",
+    )
+    return dataclasses.replace(sighting, weakness=weakness, is_intermittent=True)
+
+
+def _needs_no_repetition(sighting: Sighting) -> bool:
+    return sighting.is_predicted or sighting.is_repeated or sighting.weakness.is_advice
+
+
+def _with_experiments(sighting: Sighting, indexes: Sequence[int]) -> Sighting:
+    return dataclasses.replace(sighting, weakness=replace(sighting.weakness, experiments=sorted(set(indexes))))
+
+
+def _is_same(first: Weakness, second: Weakness) -> bool:
+    """Return whether both are one weakness, also if only one of them shows the cause of its failed requests."""
+    kinds = {first.kind, second.kind}
+    if kinds == {WeaknessKind.LIMIT_EXCEEDED} and bool(first.accepted_by) != bool(second.accepted_by):
+        return False  # an accepted outage does not excuse a longer one, or that of another scenario
+    if first.is_advice and not second.is_advice:
+        return False  # nor does advice on a long timeout excuse a call that never ends
+    if first.key == second.key:
+        return True
+    is_symptom = any(kinds == set(pair) for pair in _CAUSES_WITH_SYMPTOMS)
+    # Without DNS, a service loses all that it calls by name.
+    dependencies = {first.dependency, second.dependency}
+    is_dns_for_other = DNS in dependencies and "" not in dependencies and first.accepted_by == second.accepted_by
+    is_same_place = first.service == second.service and (len(dependencies) == 1 or is_dns_for_other)
+    return is_same_place and first.invariant is second.invariant and (len(kinds) == 1 or is_symptom)
