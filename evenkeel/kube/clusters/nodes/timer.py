@@ -52,6 +52,12 @@ while [ -e "$1.undo" ]; do
 done
 while [ -e "$1.undo" ]; do sh "./$1.undo" && break; sleep 1; done
 """
+# Any UDP client, or a NAT, may pick one of these ports as its own, and so get responses there. None of those is as
+# short as the single byte of `datagram_script`. The lengths include the header of UDP, or those of IPv4 and UDP.
+_NFT_MATCH = "udp length 9 udp dport"
+_IPTABLES_MATCH = "-p udp -m length --length 29 --dport"
+_IPTABLES_WAKEUP = f"PREROUTING {_IPTABLES_MATCH} {WAKEUP_PORT} -m comment --comment evenkeel-knock"
+_IPTABLES_RENEWAL = f"PREROUTING {_IPTABLES_MATCH} {RENEWAL_PORT} -m comment --comment evenkeel-renew"
 _ADD_WAKEUP_RULE = f"""\
 if command -v nft > /dev/null; then
   nft -f - << 'END'
@@ -60,22 +66,22 @@ delete table inet evenkeel_knock
 table inet evenkeel_knock {{
   chain in {{
     type filter hook prerouting priority -500;
-    udp dport {WAKEUP_PORT} counter comment "evenkeel-knock"
-    udp dport {RENEWAL_PORT} counter comment "evenkeel-renew"
+    {_NFT_MATCH} {WAKEUP_PORT} counter comment "evenkeel-knock"
+    {_NFT_MATCH} {RENEWAL_PORT} counter comment "evenkeel-renew"
   }}
 }}
 END
 else
-  iptables -w -t raw -D PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock 2> /dev/null || :
-  iptables -w -t raw -I PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock
-  iptables -w -t raw -D PREROUTING -p udp --dport {RENEWAL_PORT} -m comment --comment evenkeel-renew 2> /dev/null || :
-  iptables -w -t raw -I PREROUTING -p udp --dport {RENEWAL_PORT} -m comment --comment evenkeel-renew
+  iptables -w -t raw -D {_IPTABLES_WAKEUP} 2> /dev/null || :
+  iptables -w -t raw -I {_IPTABLES_WAKEUP}
+  iptables -w -t raw -D {_IPTABLES_RENEWAL} 2> /dev/null || :
+  iptables -w -t raw -I {_IPTABLES_RENEWAL}
 fi
 """
 _REMOVE_WAKEUP_RULE = f"""\
 nft delete table inet evenkeel_knock 2> /dev/null
-iptables -w -t raw -D PREROUTING -p udp --dport {WAKEUP_PORT} -m comment --comment evenkeel-knock 2> /dev/null
-iptables -w -t raw -D PREROUTING -p udp --dport {RENEWAL_PORT} -m comment --comment evenkeel-renew 2> /dev/null
+iptables -w -t raw -D {_IPTABLES_WAKEUP} 2> /dev/null
+iptables -w -t raw -D {_IPTABLES_RENEWAL} 2> /dev/null
 """
 # Moves the shell from the cgroups of its pod or session into those of process 1. cgroup v1 has one line for each
 # controller, and v2 has a single line. Cgroups that reject processes are skipped.
@@ -187,7 +193,7 @@ def wakeup_script(target: Machine) -> str:
 
 
 def datagram_script(address: str, port: int) -> str:
-    """Return the script that sends one UDP packet."""
+    """Return the script that sends one UDP packet, whose data is a single byte."""
     host = shlex.quote(address)
     return (
         f"if command -v bash; then bash -c 'echo > /dev/udp/$0/{port}' {host}; else echo | nc -u -w 1 {host} {port}; fi"

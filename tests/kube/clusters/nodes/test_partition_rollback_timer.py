@@ -45,6 +45,10 @@ def wait_until_reachable(machines: Machines, name: str, within_s: float = 20) ->
         assert time.monotonic() < deadline, f"{name} is still cut off"
 
 
+def wait_until_cut_off(machines: Machines, name: str) -> None:
+    assert any(not machines.reachable(name) for _ in attempts(5, 0.1)), f"{name} is still reachable"
+
+
 def test_timer_on_the_node_ends_the_partition(machines: Machines, node_one: Machine) -> None:
     partition_node(node_one, longest_s=3)
     assert not machines.reachable("one")
@@ -97,6 +101,34 @@ def test_packets_from_a_peer_renew_the_timer_of_an_unreachable_node(
         node_two.check_output(timer.datagram_script(node_one.node.address, timer.RENEWAL_PORT))
     assert not machines.reachable("one")
     wait_until_reachable(machines, "one")
+
+
+def send_other_traffic(sender: Machine, target: Machine, port: int) -> None:
+    """Send the shortest DNS response, as it arrives for a client that happens to have that port."""
+    sender.check_output(f"bash -c 'printf 123456789012 > /dev/udp/{target.node.address}/{port}'")
+
+
+def test_other_traffic_to_the_wakeup_port_does_not_end_a_fault(
+    machines: Machines, node_one: Machine, node_two: Machine
+) -> None:
+    machines.needs_network = True  # type: ignore[misc]
+    partition_node(node_one)
+    wait_until_cut_off(machines, "one")
+    for _ in attempts(2, 0.5):
+        send_other_traffic(node_two, node_one, timer.WAKEUP_PORT)
+    assert not machines.reachable("one")
+
+
+def test_other_traffic_to_the_renewal_port_does_not_prolong_a_fault(
+    machines: Machines, node_one: Machine, node_two: Machine
+) -> None:
+    machines.needs_network = True  # type: ignore[misc]
+    partition_node(node_one, longest_s=5)
+    wait_until_cut_off(machines, "one")
+    deadline = time.monotonic() + 20
+    while not machines.reachable("one"):
+        assert time.monotonic() < deadline, "one is still cut off"
+        send_other_traffic(node_two, node_one, timer.RENEWAL_PORT)
 
 
 def test_renewal_after_the_rollback_leaves_nothing(node_one: Machine) -> None:
