@@ -137,6 +137,11 @@ exit 1
     )
 
 
+def unless_rolled_back(fault: str, script: str) -> str:
+    """Return a fault's script so that it does nothing if a rollback has overtaken it, and has removed its timer."""
+    return f"[ -e {STATE_DIR}/{fault}.undo ] || exit 0\n{script}"
+
+
 def renewal_script(faults: Iterable[str]) -> str:
     """Return the script that restarts the timeouts of those of these faults' timers that still run."""
     return f"""\
