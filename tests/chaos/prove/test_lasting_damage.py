@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import base64
+import os
+import random
+from collections.abc import Callable
 from dataclasses import replace
 from datetime import date
 from typing import Any
@@ -130,10 +134,28 @@ def test_only_a_few_new_log_lines_are_quoted_and_no_credential() -> None:
     assert list(map(len, flood)) == [pod_output.MAX_LINE_LENGTH] * pod_output.MAX_NEW_LINES
 
 
+@pytest.mark.parametrize("line", ["curl -u svc:{}", "('AUTH', '{}')", "https://hooks.example/T01/{}", "{}"])
+@pytest.mark.parametrize("encode", [bytes.hex, base64.b64encode, base64.urlsafe_b64encode])
+def test_a_generated_key_is_not_quoted_although_nothing_names_it(line: str, encode: Callable[[bytes], Any]) -> None:
+    keys = [os.fsdecode(encode(random.Random(seed).randbytes(32))) for seed in range(100)]
+    assert [key for key in keys if key in pod_output.new_lines([line.format(key)])[0]] == []
+
+
+def test_names_and_times_in_a_log_are_quoted() -> None:
+    line = "20270103T123156Z web-6785bccb88-fd9gn X509TrustManager: ConnectionRefusedError in /usr/lib/python3/redis.py"
+    assert pod_output.new_lines([line]) == [line]
+
+
 @pytest.mark.parametrize(
     "line",
-    ["Cookie: theme=dark; sid=quokka", "{'Set-Cookie': 'sid=quokka'}", "JSESSIONID=quokka", "session_id: quokka"],
+    [
+        "DB_PASS=quokka",
+        "Cookie: theme=dark; sid=quokka",
+        "{'Set-Cookie': 'sid=quokka'}",
+        "JSESSIONID=quokka",
+        "session_id: quokka",
+    ],
 )
-def test_a_session_in_a_log_is_not_quoted(line: str) -> None:
+def test_a_named_credential_in_a_log_is_not_quoted(line: str) -> None:
     [quoted] = pod_output.new_lines([f"refused {line}"])
     assert (quoted.startswith("refused"), "quokka" in quoted) == (True, False)
