@@ -320,6 +320,12 @@ class Journey(FunctionClient):
         super().__init__(journey.schedule)
         self._redelivery_s = redelivery_s
         self._journey = journey
+        self._check_failure = ""
+
+    def __repr__(self) -> str:
+        """Add what a check has raised, which pytest then shows below an assertion on `lost`."""
+        calls = super().__repr__()
+        return f"{calls.removesuffix('>')}; a check: {self._check_failure}>" if self._check_failure else calls
 
     @property
     def lost(self) -> int:
@@ -349,6 +355,7 @@ class Journey(FunctionClient):
             raise NotMeasuredError(span.history.problem)
         later = (call.start for call in span.history.calls if self._fault and call.start > span.end)
         settlement = self._journey.settle(min(later, default=NEVER), self._redelivery_s)
+        self._check_failure = settlement.failure
         if settlement.problem:
             raise NotMeasuredError(settlement.problem)
         if not settlement.accepted:

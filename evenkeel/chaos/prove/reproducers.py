@@ -19,7 +19,7 @@ from evenkeel.chaos.prove.experiments import possible_aliases
 from evenkeel.chaos.prove.invariants import MIN_HARM_S
 from evenkeel.chaos.prove.model import Application, Service
 from evenkeel.chaos.prove.scenarios import PAUSE_S, PROCEDURES, Hits, Step
-from evenkeel.chaos.prove.trial import FLAPPING_S, STEADY_S, Sighting
+from evenkeel.chaos.prove.trial import FLAPPING_S, Sighting
 from evenkeel.report.plan import describe_weakness, remedy
 
 FOLDER = "tests"
@@ -113,11 +113,10 @@ def _literal(value: object) -> str:
     return repr(value) if isinstance(value, bool) else json.dumps(value)
 
 
-def _path(file: str, settings: Settings) -> str:
+def _path(file: str) -> str:
     """Return the code for an absolute path, because the test would look for a relative one beside its own file."""
-    if settings.environment:  # its command runs in the repository, perhaps on another machine
-        return f"os.path.abspath({json.dumps(relative_path(file))})"
-    return json.dumps(str(Path(file).absolute()))
+    path = relative_path(file)  # the test may run in another clone of the repository
+    return json.dumps(path) if Path(path).is_absolute() else f"os.path.abspath({json.dumps(path)})"
 
 
 def _block(header: str, lines: list[str]) -> list[str]:
@@ -149,7 +148,7 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
         lines.insert(0, f"restarts = {_call('restarts', _app(application.services[sighting.weakness.service]))}")
     for reference, name in _journeys(sighting).items():
         if name != CLIENT:
-            lines = _block(f"chaos.journey({_path(reference, settings)}) as {name}", lines)
+            lines = _block(f"chaos.journey({_path(reference)}) as {name}", lines)
     return _with_client(application, sighting, settings, lines)
 
 
@@ -163,12 +162,12 @@ def _with_client(application: Application, sighting: Sighting, settings: Setting
     if requests.target is not None:
         client = _call("probe", requests.target.service, requests.target.request)
     elif requests.journey:
-        client = f"chaos.journey({_path(requests.journey, settings)})"
+        client = f"chaos.journey({_path(requests.journey)})"
     else:
         locustfile = settings.locustfile or settings.load_profile().traffic.locustfile
-        client = f"chaos.locust({_path(locustfile, settings)})"
+        client = f"chaos.locust({_path(locustfile)})"
     if sighting.is_stalled:
-        later = _block(f"{client} as later", [f"time.sleep({STEADY_S:.0f})"])
+        later = _block(f"{client} as later", [f"time.sleep({FLAPPING_S:.0f})  # to reach every replica"])
         return [*_block(f"{client} as {CLIENT}", lines), *later, "assert later.lost == 0"]
     return _block(f"{client} as {CLIENT}", lines)
 

@@ -112,6 +112,16 @@ def test_a_write_whose_check_has_held_is_lost_later_even_after_the_block(chaos: 
     assert (journey.lost, journey.failed) == (2, 0)
 
 
+def test_a_failed_assertion_on_lost_shows_what_the_check_has_raised(chaos: Chaos) -> None:
+    def check() -> None:
+        raise AssertionError("charged 3 times")
+
+    with chaos.journey(lambda: check) as journey:
+        pass
+    with pytest.raises(AssertionError, match="charged 3 times"):
+        assert journey.lost == 0
+
+
 @pytest.mark.parametrize(("value", "reason"), [(None, "no call has returned a check"), (refused, "ConnectionError")])
 def test_lost_is_not_measured_without_a_check_that_answers(chaos: Chaos, value: object, reason: str) -> None:
     with chaos.journey(lambda: value) as journey:

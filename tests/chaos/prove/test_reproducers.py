@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import dataclasses
 import inspect
 import shlex
 from pathlib import Path
@@ -54,7 +55,7 @@ def test_each_weakness_gets_a_short_test_that_fits_the_public_api(of: Kind) -> N
             tree = ast.parse(text)
             imported = {node.module for node in tree.body if isinstance(node, ast.ImportFrom)}
             imported |= {each.name for node in tree.body if isinstance(node, ast.Import) for each in node.names}
-            assert imported <= {"evenkeel.testing", "time"}, text
+            assert imported <= {"evenkeel.testing", "os", "time"}, text
             assert len(text.splitlines()) <= MAX_LINES, text
             names = [node for node in ast.walk(tree) if isinstance(node, ast.Name)]
             bound = {"chaos", "Chaos", "eventually", *imported, *(n.id for n in names if isinstance(n.ctx, ast.Store))}
@@ -78,9 +79,13 @@ def test_an_outage_that_no_client_of_the_run_has_measured_gets_a_test_that_can_f
     assert [name for name, _ in calls] == ["assert_survives"]
 
 
-def test_a_journey_is_found_from_the_folder_of_the_test() -> None:
-    tree = ast.parse(source(WeaknessKind.WORK_LOST, Stage.GONE, requests=journey()))
-    assert Path(ast.literal_eval(dict(calls_of_chaos(tree))["journey"].args[0])).is_absolute()
+@pytest.mark.parametrize(
+    ("folder", "code"), [(".", "os.path.abspath('journeys.py::pay')"), ("/elsewhere", "'/elsewhere/journeys.py::pay'")]
+)
+def test_a_journey_is_found_from_the_folder_of_the_test_and_in_another_clone(folder: str, code: str) -> None:
+    client = dataclasses.replace(journey(), journey=f"{Path(folder).absolute()}/journeys.py::pay")
+    tree = ast.parse(source(WeaknessKind.WORK_LOST, Stage.GONE, requests=client))
+    assert ast.unparse(dict(calls_of_chaos(tree))["journey"].args[0]) == code
 
 
 def test_the_command_disrupts_no_other_cluster_or_namespace_than_the_run() -> None:
