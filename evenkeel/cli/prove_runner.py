@@ -152,7 +152,8 @@ def _conclude(plan_run: PlanRun, writer: RunWriter, code: int, reason: str) -> i
     if plan_run.scope.service:
         _echo(prove_text.service_summary(findings.cells))
     _echo(prove_text.summary(writer.run, plan_run.scope.prefix) + "\n")
-    suspected = {weakness.service for weakness in findings.weaknesses.unconfirmed()}  # accepting them would hide that
+    weaknesses = *findings.weaknesses.confirmed, *findings.weaknesses.unconfirmed()
+    suspected = {weakness.service for weakness in weaknesses}  # accepting them as untested would hide that
     if advice := services.policy_advice([service for service in writer.run.services if service.name not in suspected]):
         typer.echo(advice + "\n")
     for problem in writer.run.problems:

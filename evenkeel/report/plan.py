@@ -123,7 +123,8 @@ def remedy(weakness: Weakness) -> str:
         return "Give it a fallback."
     if weakness.is_incurable:
         return (
-            "No restart has cured this. Find what the fault has lost or changed in its stored state, and repair that."
+            "The restarts that were tried did not cure this. Find what the fault has lost or changed in the state "
+            "that the service or a dependency stores, and repair that."
         )
     return _WEAKNESSES[weakness.kind][1].format(dependency=weakness.dependency)
 

@@ -188,7 +188,7 @@ def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Sig
             invariant, kind, blamed = Invariant.INTEGRITY, Kind.WORK_LOST, (service, "")
             symptom = f"{wrong}, nor did new ones"
         else:
-            symptom = f"even new work of {journey.name} was not done after the fault was over"
+            symptom = f"calls of {journey.name} that began after the fault was over still failed their check"
         sighting = scene.sighting(invariant, kind, f"{symptom}; a restart of {service} cured it", journey, blamed)
         rivals = sighting.rivals & scene.application.suspects(trial.fault, service)
         yield replace(sighting, lasts=is_down, is_stalled=not is_down, rivals=rivals)

@@ -310,11 +310,12 @@ class PlanRun:
             pending += unknown_calls(self.estimates.application, self.observations, declared)
         earlier = current_results(self.estimates.application, self._earlier)
         failed_before = {subject for subject, result in earlier.items() if result.verdict is FAIL}
+        unmeasured = [omission for subject, omission in self.findings.unmeasured.items() if self.scope.selects(subject)]
         return [
             Untested(each.subject, Omission.NOT_MEASURED, f"it failed in an earlier run, and {each.reason}")
             if each.subject in failed_before and each.omission is Omission.NO_TIME
             else each
-            for each in (*self.findings.unmeasured.values(), *pending)
+            for each in (*unmeasured, *pending)
         ]
 
     def _check_probed_services(self) -> None:

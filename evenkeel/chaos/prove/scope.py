@@ -65,8 +65,12 @@ class Scope:
 
     def subjects(self, application: Application) -> list[Subject]:
         """Return the subjects of the selected scenarios."""
+        return list(filter(self.selects, application.subjects()))
+
+    def selects(self, subject: Subject) -> bool:
+        """Return whether the subject belongs to a selected scenario."""
         names = {*self.columns, *(scenario.label for scenario in Scenario if scenario.value in self.columns)}
-        return [subject for subject in application.subjects() if not names or subject.column in names]
+        return not names or subject.column in names
 
     def check(self, application: Application) -> None:
         """Raise `UsageError` if no service can be tested, or a selected scenario does not exist."""
