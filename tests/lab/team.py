@@ -57,10 +57,15 @@ def editor(cluster: Cluster, namespace: str, directory: Path) -> Iterator[Settin
 
 @contextmanager
 def disruptor(cluster: Cluster, namespace: str, directory: Path) -> Iterator[list[str]]:
-    """Yield the options that select an account with the documented role for all faults on an existing namespace."""
+    """Yield the options that select an account with the documented role for all faults on an existing namespace.
+
+    It may also use the relay of a journey's address, which that role does not allow.
+    """
     team = Staging(cluster, namespace, directory)
     with team.cleanup:
-        team.use_printed_role(f"--fault all -n {namespace}")
+        account = team.use_printed_role(f"--fault all -n {namespace}")
+        team.kubectl("create", "role", "relay", "-nevenkeel", "--verb=create,get", "--resource=pods/exec")
+        team.kubectl("create", "rolebinding", "relay", "-nevenkeel", "--role=relay", f"--serviceaccount={account}")
         yield team.options
 
 

@@ -85,8 +85,8 @@ class Staging:
         self.kubectl("create", "rolebinding", "team", f"--clusterrole={role}", f"--serviceaccount={self.name}:team")
         self._log_in(self.name, "team")
 
-    def use_printed_role(self, options: str) -> None:
-        """Run Evenkeel from now on as the account that `evenkeel cluster role` prints with these options."""
+    def use_printed_role(self, options: str) -> str:
+        """Run Evenkeel from now on as the account that `evenkeel cluster role` prints. Return its NAMESPACE:NAME."""
         manifest = CliRunner().invoke(cluster_commands.app, ["role", *options.split()]).stdout
         wait(
             "no namespace is being deleted",
@@ -97,6 +97,7 @@ class Staging:
         self.kubectl("apply", "--namespace=", manifest=manifest)
         [account] = [item["metadata"] for item in yaml.safe_load_all(manifest) if item["kind"] == "ServiceAccount"]
         self._log_in(account["namespace"], account["name"])
+        return f"{account['namespace']}:{account['name']}"
 
     def _log_in(self, namespace: str, account: str) -> None:
         token = self.kubectl("create", "token", f"--namespace={namespace}", account).strip()
