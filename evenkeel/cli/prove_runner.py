@@ -152,9 +152,7 @@ def _conclude(plan_run: PlanRun, writer: RunWriter, code: int, reason: str) -> i
     if plan_run.scope.service:
         _echo(prove_text.service_summary(findings.cells))
     _echo(prove_text.summary(writer.run, plan_run.scope.prefix) + "\n")
-    weaknesses = *findings.weaknesses.confirmed, *findings.weaknesses.unconfirmed()
-    suspected = {weakness.service for weakness in weaknesses}  # accepting them as untested would hide that
-    if advice := services.policy_advice([service for service in writer.run.services if service.name not in suspected]):
+    if advice := services.policy_advice(writer.run.services, writer.run.plan):
         typer.echo(advice + "\n")
     for problem in writer.run.problems:
         _echo(f"WARNING: {problem}")

@@ -8,6 +8,7 @@ from typing import Any
 import yaml
 
 from evenkeel.base.result.model import Control, Run, Verdict
+from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.services import Evidence, ServiceResult, missing
 from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.base.wording import join_truncated, one_line
@@ -46,12 +47,14 @@ def exit_reason(services: Sequence[ServiceResult]) -> str:
     return one_line(f"no real request has tested {join_truncated(names)}") if names else ""
 
 
-def policy_advice(services: Sequence[ServiceResult]) -> str:
+def policy_advice(services: Sequence[ServiceResult], plan: PlanResult | None = None) -> str:
     """Return YAML to paste into the policy for the services that keep the run from passing; empty if there are none.
 
-    The acceptance is commented out, so that pasting all of it never hides a service.
+    The acceptance is commented out, so that pasting all of it never hides a service. For the same reason, a service in
+    which `plan` has seen a weakness is left out.
     """
-    if not (untested := missing(services)):
+    weak = {weakness.service for weakness in (*plan.weaknesses, *plan.unconfirmed)} if plan else set()
+    if not (untested := [service for service in missing(services) if service.name not in weak]):
         return ""
     policy: dict[str, Any] = {}
     for service in untested:

@@ -9,11 +9,13 @@ from typing import Any
 import pytest
 
 from evenkeel.base.result.model import Experiment, Run, State, Verdict, timestamp
+from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.result.verdict import summarize
 from evenkeel.report import formats
 from evenkeel.report.terminal import short_text, text
+from tests.report.example_plan import STUCK, SUSPECTED
 
 WRITERS = {name: write for name, write in (formats.FORMATS | formats.EXPORT_FORMATS).items() if name != "svg"}
 
@@ -62,3 +64,18 @@ def test_every_format_says_that_an_accepted_service_was_only_reachable(name: str
 
     assert mentions(Evidence.REACHABLE)
     assert not mentions(Evidence.TESTED)
+
+
+@pytest.mark.parametrize(
+    ("plan", "is_offered"),
+    [(PlanResult(), True), (PlanResult(weaknesses=[STUCK]), False), (PlanResult(unconfirmed=[SUSPECTED]), False)],
+)
+def test_no_report_offers_to_accept_a_service_with_a_weakness_as_untested(
+    plan: PlanResult, is_offered: bool, tmp_path: Path
+) -> None:
+    run = run_of(fault(Evidence.REACHABLE))
+    run.plan = plan
+    WRITERS["html"](run, tmp_path, "")
+    page = "".join(file.read_text() for file in tmp_path.rglob("*.html"))
+    reports = page, short_text.render([run]), text.render(run)
+    assert {"accept_untested" in report for report in reports} == {is_offered}

@@ -99,7 +99,7 @@ def render(
             lines(section, section.total) if section.title == weaknesses.UNTESTED_TITLE else block
             for section, block in zip(sections, blocks, strict=True)
         ]
-    if policy := services.policy_advice(runs[0].services):  # in full, or it could not be pasted
+    if policy := services.policy_advice(runs[0].services, runs[0].plan):  # in full, or it could not be pasted
         blocks.insert(-1, ["", policy])
     if advice:
         blocks.insert(-1, lines(_Section(summary.print_advice), 0))

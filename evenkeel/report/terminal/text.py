@@ -39,7 +39,7 @@ def render(run: Run, *, width: int = 100, color: bool = False, brief: bool = Fal
         _print_matrix(console, run, run.matrix)
     for title, lines in found.remarks.items():
         print_list(console, title, [("-", _plain(line)) for line in lines])
-    if policy := services.policy_advice(run.services):
+    if policy := services.policy_advice(run.services, run.plan):
         console.print("", policy, sep="\n")
     if run.diff_from_earlier is not None:
         console.print("", wording.describe_diff(run.diff_from_earlier), sep="\n")
