@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import textwrap
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -31,12 +32,13 @@ CONNECT = Target(name="db", url="tcp://10.0.0.1:5432", service="reference/db")
 
 
 @pytest.fixture
-def context(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path) -> ExperimentContext:
+def context(api: FakeApi, kubelet: FakeKubelet, state: Path, tmp_path: Path) -> Iterator[ExperimentContext]:
     cluster = KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake")
     cluster.confined_to = "reference"
     for pod in api.list_objects(PODS):
         pod["spec"]["containers"] = [{"name": "web", "image": "web:1", "securityContext": {"runAsUser": 10001}}]
-    return ExperimentContext(cluster, Rest.for_cluster(cluster), parse("reference/web"), internal_routes=["service"])
+    yield ExperimentContext(cluster, Rest.for_cluster(cluster), parse("reference/web"), internal_routes=["service"])
+    safety_session.end(cluster)
 
 
 def admitted(context: ExperimentContext, target: Target = routes.DNS_TARGET) -> dict[str, Any]:
