@@ -55,7 +55,7 @@ def read(run: ExperimentRun, result: Experiment, *, with_logs: bool) -> dict[str
                 texts.update(logs(run.context.rest, pod, {"sinceTime": f"{start:%Y-%m-%dT%H:%M:%SZ}"}))
         except ClusterError as error:
             texts["Logs"] = f"not read: {error}"
-    return {title: redact.random_words(redact.lines(text)) for title, text in texts.items() if text}
+    return {title: redact.application_log(text) for title, text in texts.items() if text}
 
 
 def _events(run: ExperimentRun, start: datetime, end: datetime) -> str:

@@ -15,9 +15,10 @@ from evenkeel.base.result.model import Experiment, Run, State, Verdict
 from evenkeel.base.result.plan import Omission, Subject, Untested
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
-from evenkeel.chaos.prove import experiments
+from evenkeel.chaos.prove import experiments, health
 from evenkeel.chaos.prove.findings import Findings
 from evenkeel.chaos.prove.model import Plan, PlannedFault
+from evenkeel.chaos.prove.plan_run import PlanRun
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.cli import prove, prove_text
 from evenkeel.cli.output import wrap_to_terminal
@@ -28,6 +29,7 @@ from evenkeel.report.plan import describe_weakness
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.prove.applications import application, cell, service
 from tests.chaos.prove.trials import Failing, Rehearsal, concluded, requests, trial
+from tests.model.impact.clusters import node, pods, snapshot, web
 from tests.report.measurements import ONE_THIRD, experiment, target
 
 UPGRADE = Cell(scenario=Scenario.UPGRADE, effect=Effect.OK)
@@ -82,6 +84,19 @@ def test_only_the_requested_scenarios_are_selected() -> None:
     assert len(Scope(service="shop/cart").subjects(SHOP)) == 3
     with pytest.raises(UsageError, match="choose from pod, rollout, node"):
         Scope(service="shop/cart", columns=["nodes"]).check(SHOP)
+
+
+def test_a_scenario_that_was_not_requested_is_not_listed_as_untested(
+    settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = snapshot(node("a"), node("b"), *web(2), *pods("a", "b"))
+    monkeypatch.setattr(Settings, "read_snapshot", lambda _: cluster)
+    monkeypatch.setattr(health, "degraded", lambda *_: {})
+    plan_run = PlanRun(Scope(service="shop/web", columns=["pod"]), settings, seconds=60)
+    requested, other = Subject("shop/web", Scenario.POD), Subject("shop/web", Scenario.ROLLOUT)
+    for subject in (requested, other):
+        plan_run.findings.give_up(subject, "it can show nothing")
+    assert [each.subject for each in plan_run.untested("")] == [requested]
 
 
 def test_a_node_fault_probes_the_services_that_it_hits_first_and_all_others_too() -> None:

@@ -101,7 +101,7 @@ class Weaknesses:
         verdicts = []
         for earlier in self.suspected.pop(subject, []):
             again = next((each for each in seen if _is_same(each.weakness, earlier.weakness)), None)
-            if again is None and omission is None and self._may_be_of_rival(earlier, is_clear=not seen):
+            if again is None and omission is None and self._rival_may_explain(earlier, is_clear=not seen):
                 continue
             if again is None:
                 doubt = f"its repetition showed nothing, because {omission.reason}" if omission else NOT_REPEATED
@@ -135,15 +135,23 @@ class Weaknesses:
             self.alone |= {each for each in application.subjects() if own_target(each).partition("=")[0] in hit}
 
     def _confirm_incurable(self, application: Application, sighting: Sighting) -> None:
-        """Nothing can repeat its fault, so it is reported once, with all targets that may have caused it."""
+        """Confirm damage that no restart has cured.
+
+        Its fault can't be repeated on a service that is still broken, so the evidence names every target of that fault
+        that may be the cause.
+        """
         if sighting.rivals:
             rivals = join_truncated(sorted(rival.replace("=", " -> ") for rival in sighting.rivals))
             text = f"{sighting.weakness.evidence}; the same fault also hit {rivals}, which may be the cause instead"
             sighting = dataclasses.replace(sighting, weakness=replace(sighting.weakness, evidence=text))
         self._confirm(application, sighting)
 
-    def _may_be_of_rival(self, earlier: Sighting, *, is_clear: bool) -> bool:
-        """Note whether a target of a shared fault showed nothing alone. Return whether a rival may be to blame."""
+    def _rival_may_explain(self, earlier: Sighting, *, is_clear: bool) -> bool:
+        """Return whether another target of a shared fault may have caused a sighting that did not repeat.
+
+        `is_clear` says that the sighting's own target showed nothing when it was hit alone, which is remembered. Once
+        that is true of all targets of the fault, none of them explains the sighting.
+        """
         cleared = self._cleared[earlier.weakness.experiments[0]]
         cleared.update([own_target(earlier.subject)] if is_clear else [])
         return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)
@@ -176,7 +184,10 @@ def _with_experiments(sighting: Sighting, indexes: Sequence[int]) -> Sighting:
 
 
 def _is_same(first: Weakness, second: Weakness) -> bool:
-    """Return whether both are one weakness, also if only one of them shows the cause of its failed requests."""
+    """Return whether `second` is another sighting of the weakness `first`.
+
+    Their kinds may differ: one fault may show a cause, such as `ready-too-early`, and another only its symptom.
+    """
     kinds = {first.kind, second.kind}
     if kinds == {WeaknessKind.LIMIT_EXCEEDED} and bool(first.accepted_by) != bool(second.accepted_by):
         return False  # an accepted outage does not excuse a longer one, or that of another scenario

@@ -70,7 +70,6 @@ class Findings:
     tested_by: dict[str, str] = field(default_factory=dict)  # by service, the real request that a fault has measured
     unsteady: set[str] = field(default_factory=set)  # services that have failed before a fault
     overloads: int = 0
-    _alone: set[Subject] = field(default_factory=set)  # a shared fault has not measured them
     _conclusions: list[Conclusion] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)  # of those, without their weaknesses
     _silenced: dict[tuple[str, str], Call] = field(default_factory=dict)  # with what their silence has shown
@@ -79,11 +78,6 @@ class Findings:
     _attempts: Counter[Subject] = field(default_factory=Counter)
     _disturbed: Counter[Subject] = field(default_factory=Counter)  # faults during which others changed the target
     _measured_cells: dict[Subject, Cell] = field(default_factory=dict)
-
-    @property
-    def alone(self) -> set[Subject]:
-        """The subjects that must not share a fault any more."""
-        return self._alone | self.weaknesses.alone
 
     @property
     def experiments(self) -> list[Result]:
@@ -219,8 +213,9 @@ class Findings:
         seen: list[Sighting],
         cells: Sequence[CellOutcome],
     ) -> None:
-        if not seen and subject not in self.alone and coverage.may_show_more_alone(application, trial, subject):
-            self._alone.add(subject)
+        alone = self.weaknesses.alone
+        if not seen and subject not in alone and coverage.may_show_more_alone(application, trial, subject):
+            alone.add(subject)
             return
         is_harmless = all(sighting.weakness.is_advice for sighting in seen)
         if is_harmless and coverage.was_masked(application, trial, subject):
@@ -304,7 +299,7 @@ class Findings:
         """Keep a fault's result without letting it blame anything. Its subjects get a smaller fault."""
         self.overloads += 1
         self._unclear.update(fault.subjects)
-        self._alone.update(fault.subjects if fault.procedure.is_held else ())  # these start no pods
+        self.weaknesses.alone.update(fault.subjects if fault.procedure.is_held else ())  # these start no pods
         given_up = [subject for subject in fault.subjects if self._attempts[subject] >= MAX_ATTEMPTS - 1]
         for subject in given_up:
             self.give_up(subject, reason)
@@ -315,7 +310,7 @@ class Findings:
         self._attempts.subtract(fault.subjects if len(fault.targets) == 1 else ())
         self._disturbed.update(fault.subjects)
         self._unclear.update(fault.subjects)
-        self._alone.update(() if fault.hits_nodes else fault.subjects)
+        self.weaknesses.alone.update(() if fault.hits_nodes else fault.subjects)
         result = shown.result()
         is_final = bool(result.stop_reason or (result.injected and not result.healed))
         given_up = [subject for subject in fault.subjects if is_final or self._disturbed[subject] >= MAX_ATTEMPTS]

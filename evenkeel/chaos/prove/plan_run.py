@@ -293,7 +293,7 @@ class PlanRun:
         return set(application.services) if fault.hits_nodes else application.affected(fault)
 
     def _plan_again(self, latest: PlannedFault) -> None:
-        self._replanner.separate(self.findings.alone)
+        self._replanner.separate(self.findings.weaknesses.alone)
         is_stale = latest.kind is Stage.SILENT or latest.hits_nodes  # other faults change little but the placement
         if not is_stale:
             self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.weaknesses.suspected)

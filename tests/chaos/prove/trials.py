@@ -152,7 +152,7 @@ class Rehearsal:
         while True:
             application = findings.with_lessons(self.application)
             constraints = Constraints(
-                alone=findings.alone,
+                alone=findings.weaknesses.alone,
                 first=findings.weaknesses.suspected,
                 seconds=inf if len(self.faults) < time_for else 0,
             )

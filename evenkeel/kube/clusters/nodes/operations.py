@@ -406,7 +406,7 @@ class NodeOperations(Cluster):
         """Start the node's rollback timer, then run the fault's script. `disconnects` means it breaks the shell."""
         timer.start(machine, fault, rollback_script)
         self._timers.setdefault(machine.name, set()).add(fault)
-        machine.run_disruptive(timer.unless_rolled_back(fault, inject_script), disconnects=disconnects)
+        timer.inject(machine, fault, inject_script, disconnects=disconnects)
 
     def _roll_back(self, machine: Machine, fault: str, rollback_script: str) -> None:
         if self._name_reused(machine.name):

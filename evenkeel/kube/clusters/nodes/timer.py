@@ -137,9 +137,15 @@ exit 1
     )
 
 
-def unless_rolled_back(fault: str, script: str) -> str:
-    """Return a fault's script so that it does nothing if a rollback has overtaken it, and has removed its timer."""
-    return f"[ -e {STATE_DIR}/{fault}.undo ] || exit 0\n{script}"
+def inject(machine: Machine, fault: str, script: str, *, disconnects: bool) -> None:
+    """Run the script of a fault whose timer has been started. `disconnects` means that it breaks the shell.
+
+    Such a script begins with a delay. It does nothing if a rollback has removed the timer by then.
+
+    Raises:
+        ClusterError: The script failed, or the node can't be reached.
+    """
+    machine.run_disruptive(f"[ -e {STATE_DIR}/{fault}.undo ] || exit 0\n{script}", disconnects=disconnects)
 
 
 def renewal_script(faults: Iterable[str]) -> str:

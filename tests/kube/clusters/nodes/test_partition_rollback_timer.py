@@ -31,7 +31,7 @@ def packet_filter(request: pytest.FixtureRequest) -> str:
 def partition_node(machine: Machine, direction: Direction = Direction.BOTH, longest_s: int = 60) -> None:
     script = partition.inject_script(machine, "cut", [], direction)
     timer.start(machine, "cut", partition.rollback_script("cut"), longest_s)
-    machine.run_disruptive(timer.unless_rolled_back("cut", script), disconnects=machine.shell.needs_network)
+    timer.inject(machine, "cut", script, disconnects=machine.shell.needs_network)
 
 
 def never_off(name: str) -> bool:
@@ -135,7 +135,7 @@ def test_a_delayed_fault_does_not_begin_after_its_rollback(machines: Machines, n
     script = partition.inject_script(node_one, "cut", [], Direction.BOTH)
     timer.start(node_one, "cut", partition.rollback_script("cut"))
     timer.roll_back(node_one, "cut", partition.rollback_script("cut"), send_wakeup=lambda _: None, is_off=never_off)
-    node_one.check_output(timer.unless_rolled_back("cut", script))
+    timer.inject(node_one, "cut", script, disconnects=False)
     assert machines.reachable("one")
     node_one.check_output(NO_LEFTOVERS_SCRIPT)
 
