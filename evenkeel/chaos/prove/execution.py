@@ -262,7 +262,7 @@ class Executor:
             case Step.BURST:
                 self._burst(performance)
             case Step.PAUSE:
-                _hold(block, time.monotonic() + PAUSE_S)
+                _hold(block, block.run.times.injected + PAUSE_S)
             case Step.HOLD:
                 _hold(block, performance.in_place + fault.recovery_s)
             case Step.REFUSE:

@@ -156,9 +156,10 @@ class PlanRun:
         """What the run has left broken."""
         unrelated = {*self._degraded, *(self._repairer.broken_before or ())}
         broken = sorted(filter(None, (self._repairer.broken - unrelated) | self._traffic.given_up))
+        errors = dict.fromkeys(self._repairer.problems)
         if broken and any(each.starvation for each in self.findings.experiments[-1:]):
-            return [*self._repairer.problems, f"Still failing in the overloaded cluster: {', '.join(broken)}."]
-        return [*self._repairer.problems, *(f"{name} still fails, and needs your attention" for name in broken)]
+            return [*errors, f"Still failing in the overloaded cluster: {', '.join(broken)}."]
+        return [*errors, *(f"{name} still fails, and needs your attention" for name in broken)]
 
     def make_plan(self, *, read_only: bool = False) -> None:
         """Observe the dependencies and make the first plan. Unless `read_only`, this starts the clients too.

@@ -216,7 +216,8 @@ def _step(application: Application, sighting: Sighting, step: Step, rest: list[s
         case Step.BURST:
             return [*bursts, *rest]
         case Step.PAUSE:
-            return [f"time.sleep({PAUSE_S:.0f})", *rest] if bursts else rest
+            pause = f"time.sleep(max(0, fault.times.injected + {PAUSE_S:.0f} - time.monotonic()))"
+            return [pause, *rest] if bursts else rest
         case Step.HOLD:
             return [f"time.sleep({_hold_s(sighting, service):.0f})", *rest]
         case Step.AWAIT_RECOVERY if subject.stage is Stage.AWAY_AT_START:  # the new pod need not become Ready

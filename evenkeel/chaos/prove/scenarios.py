@@ -30,8 +30,8 @@ class Step(Enum):
     INJECT_IN_BURST = auto()  # so that the fault meets work in flight
     INJECT_WITHOUT_DEPENDENCY = auto()  # whose Service loses its endpoints first
     BURST = auto()  # the journeys make further calls, which overlap
-    PAUSE = auto()
-    HOLD = auto()  # counted from the injection
+    PAUSE = auto()  # counted from the start of the injection, because a filter's time runs while it is being proven
+    HOLD = auto()  # counted from the end of the injection
     REFUSE = auto()  # calls fail at once instead of waiting, which shows the requests that can do without them
     AWAIT_RECOVERY = auto()  # of the pods
     AWAIT_RESPONSES = auto()  # no more are lost, so requests must succeed again

@@ -16,6 +16,7 @@ from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove import execution, health
 from evenkeel.chaos.prove.diagnosis import diagnose
 from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
@@ -23,6 +24,7 @@ from evenkeel.chaos.prove.late_damage import LateDamage
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import Requests, Trial
+from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import END, START, Failing, fault, journey, old_pod, requests, trial
 
@@ -310,3 +312,34 @@ def test_a_rollback_waits_for_a_failing_caller(monkeypatch: pytest.MonkeyPatch, 
     monkeypatch.setattr(execution, "attempts", lambda *_: range(3))
     running.pause_before_rollback(block, SHOP, fault(Scenario.ROLLOUT, DB))
     assert block.run.monitor.check.call_count == polls
+
+
+@pytest.mark.parametrize("proven", [0.3, 4.8], ids=["on the node", "through a pod"])
+def test_calls_overlap_while_responses_are_lost_however_long_the_injection_takes(
+    monkeypatch: pytest.MonkeyPatch, proven: float
+) -> None:
+    clock = MagicMock(now=0.0)
+    clock.monotonic = lambda: clock.now
+    bursts: list[float] = []
+
+    def wait(seconds: float, _: float = 0) -> range:
+        clock.now += max(0, seconds)
+        return range(0)
+
+    def note_burst(_: object) -> dict[str, object]:
+        bursts.append(clock.now)
+        return {}
+
+    block = MagicMock(start=lambda: wait(proven))
+    block.run.times = FaultTimes(injected=0, injection_finished=proven, proven=proven)
+    monkeypatch.setattr(execution, "time", clock)
+    monkeypatch.setattr(execution, "attempts", wait)
+    monkeypatch.setattr(execution, "Block", lambda *_: block)
+    monkeypatch.setattr(execution, "preparation", MagicMock())
+    monkeypatch.setattr(execution, "stop_conditions", MagicMock())
+    monkeypatch.setattr(execution, "edge_filters", MagicMock())
+    running, traffic = executor()
+    running.repairer.was_interrupted = lambda: True  # the steps are taken, and nothing is watched afterwards
+    traffic.start_bursts = note_burst
+    running.run(SHOP, fault(Stage.LOST_RESPONSES, f"{WEB}>{DB}"), SETTINGS)
+    assert bursts == [pytest.approx(LOSS_S - 4)]
