@@ -61,11 +61,7 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
     It is only advice if the service has recovered.
     """
     fault = trial.fault
-    failed = {
-        each.service: each
-        for each in reversed(members(trial, application))
-        if each.service and len(trial.failures(each)) >= MIN_BYSTANDER_FAILURES
-    }
+    failed = {each.service: each for each in reversed(failed_members(trial, application)) if each.service}
     for service, requests in failed.items():
         if not (application.needs(service, with_soft=True) - {service}).isdisjoint(failed):
             continue
@@ -86,6 +82,12 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
             )
 
 
+def failed_members(trial: Trial, application: Application) -> list[Requests]:
+    """Return the members of the control group that had more than a few failures."""
+    group = members(trial, application)
+    return [requests for requests in group if len(trial.failures(requests)) >= MIN_BYSTANDER_FAILURES]
+
+
 def is_incurable(trial: Trial, application: Application, sighting: Sighting) -> bool:
     """Return whether no repair has helped, while the control group has worked throughout. Nothing can repeat that."""
     requests = sighting.requests
@@ -97,4 +99,4 @@ def is_incurable(trial: Trial, application: Application, sighting: Sighting) -> 
     ):
         return False
     group = members(trial, application)
-    return bool(group) and not any(map(trial.failures, group))
+    return bool(group) and not any(map(trial.failures, group)) and not trial.failed_in_repair

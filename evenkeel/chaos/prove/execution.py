@@ -184,7 +184,17 @@ class Executor:
             for each in control_group.members(trial, application):
                 if not each.is_failing and len(trial.failures(each)) < MIN_BYSTANDER_FAILURES:
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
-        return self.repairer.after(application, trial, is_overloaded=bool(overload))
+        repaired = self.repairer.after(application, trial, is_overloaded=bool(overload))
+        return replace(repaired, failed_in_repair=self._failed_since(application, trial))
+
+    def _failed_since(self, application: Application, trial: Trial) -> list[str]:
+        """Return the clients of the control group that have failed since the trial ended, as in a late overload."""
+        steady = {requests.name for requests in trial.requests}
+        requests = [requests for requests in self.traffic.requests() if requests.name in steady]
+        since = replace(
+            trial, injected=trial.ended, ended=time.monotonic(), requests=requests, pods=self.traffic.pods()
+        )
+        return [failed.name for failed in control_group.failed_members(since, application)]
 
     def _require_journeys(self, application: Application, fault: PlannedFault, steady: set[str]) -> None:
         """A service gets no fault without the journeys that are known to need it, and no more if one stays broken."""

@@ -168,6 +168,7 @@ class Trial:
     liveness_kills: Mapping[str, int] = field(default_factory=dict)  # by the UID of a pod
     unused: Collection[str] = ()  # the targets of a fault on calls that had no packet
     incurable: Collection[str] = ()  # the services and journeys that still failed after all repairs
+    failed_in_repair: Collection[str] = ()  # the clients that failed meanwhile, although no repair touched them
     bursts: Collection[str] = ()  # the journeys whose calls overlapped
     output: Mapping[str, Sequence[str]] = field(default_factory=dict)  # the new Events and log lines, by service
     cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import replace
+from math import inf
 from typing import Any
 from unittest.mock import MagicMock
 
@@ -26,7 +27,7 @@ from evenkeel.chaos.prove.traffic import Traffic
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
 from tests.chaos.prove.applications import application, service
-from tests.chaos.prove.trials import END, START, Failing, fault, journey, old_pod, requests, trial
+from tests.chaos.prove.trials import END, START, Failing, fault, journey, new_pod, old_pod, requests, trial
 
 WEB, API, DB = "shop/web", "shop/api", "shop/db"
 SHOP = application(*map(service, (WEB, API, DB)), calls=f"{WEB}>{DB}")
@@ -287,6 +288,19 @@ def test_what_fails_after_an_overload_is_neither_restarted_nor_suspected(restart
     late = LateDamage(running.repairer)
     late.note(SHOP, trial(fault(Scenario.ROLLOUT, API), cpu_wait=1), 0)
     assert (list(late.sightings(SHOP)), restarted) == ([], [])
+
+
+@pytest.mark.usefixtures("restarted")
+@pytest.mark.parametrize(("deleted", "is_noted"), [(inf, True), (END + 1, False)], ids=["untouched", "restarted"])
+def test_the_control_group_is_watched_during_the_repair_too(
+    monkeypatch: pytest.MonkeyPatch, deleted: float, is_noted: bool
+) -> None:
+    monkeypatch.setattr(execution, "time", MagicMock(monotonic=lambda: END + 20))
+    running, traffic = executor(requests(API, Failing(END + 5, END + 10), end=END + 20))
+    traffic.pods = lambda: [old_pod(API, deleted=deleted), replace(new_pod(API), created=END + 1)]
+    recorded = running.repair(SHOP, trial(KILL, requests(API)))
+    assert recorded is not None
+    assert bool(recorded.failed_in_repair) is is_noted
 
 
 @pytest.mark.parametrize("rate", [1, 2, 5, 10])

@@ -204,6 +204,14 @@ def test_a_journey_that_nothing_cures_is_one_weakness_without_a_repetition(entri
     assert sum(DB in planned.targets for planned in run.faults) == 1
 
 
+def test_a_journey_is_not_incurable_if_the_control_group_failed_during_the_repair() -> None:
+    broken = journey_through(BUYS_FROM_WEB, Failing(1))
+    damage = damage_by(DB, broken, incurable=["buy"], failed_in_repair=[requests(BLOG).name])
+    run = Rehearsal(SHOP, Scenario.POD).run(damage)
+    assert not any(weakness.is_incurable for weakness in run.findings.weaknesses.confirmed)
+    assert sum(DB in planned.targets for planned in run.faults) == 2
+
+
 @pytest.mark.parametrize(("accepted", "dependencies"), [(False, [DB]), (True, [DB, DNS])])
 def test_a_probe_that_needs_a_dependency_and_so_needs_dns_is_one_weakness_unless_one_half_is_accepted(
     accepted: bool, dependencies: list[str], monkeypatch: pytest.MonkeyPatch
