@@ -16,7 +16,7 @@ from tests.lab.incidents.proving import ON_PODS, failed_tests, prove
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="incidents")]
 
 NEEDS_SHELL = "dependency-|pod-cut-off|container-kill|process-kill|dns-failure"
-GROUPS = {  # two cores carry about five cases
+GROUPS = {  # two cores carry about six cases, and fewer with databases and overlapping calls
     "calls": (
         "liveness-checks-shared-cache",
         "nginx-stale-pod-ips",
@@ -33,15 +33,15 @@ GROUPS = {  # two cores carry about five cases
         "two-leaders-after-db-restart",
         "worker-loses-job",
     ),
-    "state": (
-        "boot-migration-locks-table",
-        "failed-lookup-cached",
-        "signing-keys-not-refetched",
-        "slow-store-drains-db-pool",
-        "socket-left-after-kill",
-    ),
+    "resources": ("slow-store-drains-db-pool", "socket-left-after-kill"),
+    "state": ("boot-migration-locks-table", "failed-lookup-cached", "signing-keys-not-refetched"),
 }
-SCENARIOS = {"calls": "dependency,pod,rollout", "clients": "dependency,pod,rollout", "state": ON_PODS}
+SCENARIOS = {
+    "calls": "dependency,pod,rollout",
+    "clients": "dependency,pod,rollout",
+    "resources": ON_PODS,
+    "state": ON_PODS,
+}
 
 
 def failed_with_least_rights(lab: Lab, directory: Path, tests: Collection[Path], disruptor: list[str]) -> set[str]:
