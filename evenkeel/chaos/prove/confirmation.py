@@ -176,7 +176,8 @@ def _as_intermittent(sighting: Sighting, earlier: Weakness) -> Sighting:
 
 
 def _needs_no_repetition(sighting: Sighting) -> bool:
-    return sighting.is_predicted or sighting.is_repeated or sighting.weakness.is_advice
+    is_clear_advice = sighting.weakness.is_advice and not sighting.is_faint
+    return sighting.is_predicted or sighting.is_repeated or is_clear_advice
 
 
 def _with_experiments(sighting: Sighting, indexes: Sequence[int]) -> Sighting:

@@ -236,7 +236,7 @@ class Sighting:
     is_stalled: bool = False  # the journey's calls succeed, but its new work is not done either
     accepted_without: str = ""  # the service during whose outage all of the wrong work was accepted, if there is one
     is_advice: bool = False  # it is a design choice, which has harmed no request beyond the fault itself
-    is_faint: bool = False  # so few failed that its repetition needs a longer baseline
+    is_faint: bool = False  # it may be noise, so it is repeated, and with a longer baseline
     is_intermittent: bool = False  # two faults have shown it, but one between them has not
     rivals: frozenset[str] = frozenset()  # the other targets of the same fault that may be to blame
     journeys: Sequence[str] = ()  # PATH::NAME of those that may need the fault's target

@@ -7,7 +7,7 @@ import random
 from collections import Counter
 from collections.abc import Callable
 from datetime import date
-from itertools import permutations
+from itertools import islice, permutations
 from typing import Any
 
 import pytest
@@ -163,6 +163,16 @@ def test_failures_that_there_was_no_time_to_attribute_are_no_pass(cpu_wait: floa
 
     run = Rehearsal(PAIR, ROLLOUT, Scenario.POD).run(record, time_for=2)
     assert (len(run.findings.tested), run.exit_code) == (2, 5)
+
+
+@pytest.mark.parametrize(("failures", "advice"), [(1, []), (2, [WeaknessKind.HIDDEN_DEPENDENCY])])
+def test_a_bystander_has_a_hidden_dependency_only_if_it_fails_twice(failures: int, advice: list[WeaknessKind]) -> None:
+    shop = application(service(WEB), service(API), service(DB), calls=f"{WEB}>{DB}")
+    outages = iter([Failing(2, 12)] * failures)
+    run = Rehearsal(shop, Stage.SILENT).run(
+        lambda planned: trial(planned, requests(WEB), requests(API, *islice(outages, 1)))
+    )
+    assert (len(run.faults), kinds(run)[0]) == (2, advice)
 
 
 SLOW_BYSTANDER = requests(DB, Failing(2, 12, Outcome.OK, 200, duration_s=1.5))
