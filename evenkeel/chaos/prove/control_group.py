@@ -83,7 +83,7 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
 
 
 def failed_members(trial: Trial, application: Application) -> list[Requests]:
-    """Return the members of the control group that had more than a few failures."""
+    """Return the members of the control group with at least `MIN_BYSTANDER_FAILURES` failed calls."""
     group = members(trial, application)
     return [requests for requests in group if len(trial.failures(requests)) >= MIN_BYSTANDER_FAILURES]
 

@@ -188,7 +188,10 @@ class Executor:
         return replace(repaired, failed_in_repair=self._failed_since(application, trial))
 
     def _failed_since(self, application: Application, trial: Trial) -> list[str]:
-        """Return the clients of the control group that have failed since the trial ended, as in a late overload."""
+        """Return the names of the control group's clients that have failed since the trial ended.
+
+        Their failures show that something else, such as an overload, may have kept the repair from working.
+        """
         steady = {requests.name for requests in trial.requests}
         requests = [requests for requests in self.traffic.requests() if requests.name in steady]
         since = replace(

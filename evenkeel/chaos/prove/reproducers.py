@@ -217,7 +217,8 @@ def _step(application: Application, sighting: Sighting, step: Step, rest: list[s
             return [*bursts, *rest]
         case Step.PAUSE:
             pause = f"time.sleep(max(0, fault.times.injected + {PAUSE_S:.0f} - time.monotonic()))"
-            return [pause, *rest] if bursts else rest
+            reason = f"# The burst begins {PAUSE_S:.0f} s after the injection began, while responses are still lost."
+            return [reason, pause, *rest] if bursts else rest
         case Step.HOLD:
             return [f"time.sleep({_hold_s(sighting, service):.0f})", *rest]
         case Step.AWAIT_RECOVERY if subject.stage is Stage.AWAY_AT_START:  # the new pod need not become Ready

@@ -168,7 +168,7 @@ class Trial:
     liveness_kills: Mapping[str, int] = field(default_factory=dict)  # by the UID of a pod
     unused: Collection[str] = ()  # the targets of a fault on calls that had no packet
     incurable: Collection[str] = ()  # the services and journeys that still failed after all repairs
-    failed_in_repair: Collection[str] = ()  # the clients that failed meanwhile, although no repair touched them
+    failed_in_repair: Collection[str] = ()  # the control group's clients that failed during the repairs
     bursts: Collection[str] = ()  # the journeys whose calls overlapped
     output: Mapping[str, Sequence[str]] = field(default_factory=dict)  # the new Events and log lines, by service
     cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine
@@ -236,7 +236,7 @@ class Sighting:
     is_stalled: bool = False  # the journey's calls succeed, but its new work is not done either
     accepted_without: str = ""  # the service during whose outage all of the wrong work was accepted, if there is one
     is_advice: bool = False  # it is a design choice, which has harmed no request beyond the fault itself
-    is_faint: bool = False  # it may be noise, so it is repeated, and with a longer baseline
+    is_faint: bool = False  # it may be noise, so its fault is repeated after a longer baseline
     is_intermittent: bool = False  # two faults have shown it, but one between them has not
     rivals: frozenset[str] = frozenset()  # the other targets of the same fault that may be to blame
     journeys: Sequence[str] = ()  # PATH::NAME of those that may need the fault's target
