@@ -10,7 +10,7 @@ from evenkeel.chaos.checks.starvation import MAX_CPU_WAIT
 from evenkeel.chaos.clients.prober.sample import Outcome
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.scene import summary
-from evenkeel.chaos.prove.trial import MIN_BYSTANDER_FAILURES, Requests, Sighting, Trial, outcome
+from evenkeel.chaos.prove.trial import Requests, Sighting, Trial, outcome
 
 MAX_GAP_S = 1.0  # in which a prober sent nothing
 SLOW_S = 1.0
@@ -83,9 +83,8 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
 
 
 def failed_members(trial: Trial, application: Application) -> list[Requests]:
-    """Return the members of the control group with at least `MIN_BYSTANDER_FAILURES` failed calls."""
-    group = members(trial, application)
-    return [requests for requests in group if len(trial.failures(requests)) >= MIN_BYSTANDER_FAILURES]
+    """Return the members of the control group whose calls have failed more than a few times."""
+    return [requests for requests in members(trial, application) if trial.has_failed_often(requests)]
 
 
 def is_incurable(trial: Trial, application: Application, sighting: Sighting) -> bool:

@@ -42,7 +42,7 @@ from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.scenarios import PAUSE_S, Step
 from evenkeel.chaos.prove.traffic import Traffic
-from evenkeel.chaos.prove.trial import MIN_BYSTANDER_FAILURES, STEADY_S, Trial
+from evenkeel.chaos.prove.trial import STEADY_S, Trial
 from evenkeel.chaos.result import checked
 from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -182,7 +182,7 @@ class Executor:
             traffic.wait_until_steady(trial.failing, WARM_UP_S)
         else:
             for each in control_group.members(trial, application):
-                if not each.is_failing and len(trial.failures(each)) < MIN_BYSTANDER_FAILURES:
+                if not each.is_failing and not trial.has_failed_often(each):
                     traffic.add_undisturbed(each, trial.injected, trial.ended)
         repaired = self.repairer.after(application, trial, is_overloaded=bool(overload))
         return replace(repaired, failed_in_repair=self._failed_since(application, trial))

@@ -13,7 +13,7 @@ from evenkeel.chaos.clients.prober.sample import Outcome
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.prove.durations import PROPAGATION_S
 from evenkeel.chaos.prove.model import Application, PlannedFault
-from evenkeel.chaos.prove.trial import MIN_BYSTANDER_FAILURES, Requests, Sighting, Trial, outcome
+from evenkeel.chaos.prove.trial import Requests, Sighting, Trial, outcome
 
 FAINT = 10  # fewer failures may be noise that the baseline was too short to show
 
@@ -146,7 +146,7 @@ def own_clients(application: Application, trial: Trial, target: str) -> list[Req
 def _is_harmed(trial: Trial, bystander: Requests) -> bool:
     """A single failure of a journey that needs no target is more likely noise than a dependency that nobody knows."""
     has_lost_work = bystander.name in trial.work and trial.work[bystander.name].lost > 0
-    return has_lost_work or bystander.is_failing or len(trial.failures(bystander)) >= MIN_BYSTANDER_FAILURES
+    return has_lost_work or bystander.is_failing or trial.has_failed_often(bystander)
 
 
 def journeys_through(application: Application, trial: Trial, service: str) -> list[Requests]:

@@ -212,6 +212,10 @@ class Trial:
         noise = self.noise.get(requests.name, 0.0)
         return failed if not noise or len(failed) > NOISE_FACTOR * (noise * len(calls) + 1) else []
 
+    def has_failed_often(self, requests: Requests) -> bool:
+        """Return whether enough calls have failed to count against a client that does not need the fault's target."""
+        return len(self.failures(requests)) >= MIN_BYSTANDER_FAILURES
+
     def unmeasured(self, requests: Requests) -> list[tuple[float, float]]:
         """Return when, since the injection, calls were made whose path to an address did not work."""
         return requests.history.unmeasured_between(self.injected, self.ended)

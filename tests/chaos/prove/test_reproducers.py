@@ -20,7 +20,7 @@ from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.prove import reproducers
 from evenkeel.chaos.prove.diagnosis import diagnose
 from evenkeel.chaos.prove.model import Kind
-from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits
+from evenkeel.chaos.prove.scenarios import PAUSE_S, PROCEDURES, Hits
 from evenkeel.chaos.prove.trial import Requests, Sighting
 from evenkeel.cli import run
 from evenkeel.testing import Chaos
@@ -124,6 +124,18 @@ def test_a_silence_lasts_well_beyond_the_time_that_it_took_to_harm_a_pod() -> No
     silence = trial(fault(Stage.SILENT, f"{WEB}>{DB}"), PAGE, pods=[old_pod(WEB, unready=[24])])
     [sighting] = diagnose(silence, SHOP)
     assert "time.sleep(36)" in reproducers.source(SHOP, sighting, Settings())
+
+
+@pytest.mark.parametrize("proof_s", [0.5, 4.8])
+def test_a_burst_meets_the_lost_responses_however_long_the_fault_took_to_prove(proof_s: float) -> None:
+    client = journey()
+    text = source(WeaknessKind.WORK_LOST, Stage.LOST_RESPONSES, requests=client, bursts=[client.journey])
+    [pause, *_] = [line.strip() for line in text.splitlines() if "time.sleep" in line]
+    clock = Mock(monotonic=lambda: 100 + proof_s)
+    eval(pause, {"time": clock, "fault": Mock(times=Mock(injected=100))})  # noqa: S307
+    [slept_s] = clock.sleep.call_args.args
+    assert proof_s + slept_s == pytest.approx(PAUSE_S)
+    assert text.index(pause) < text.index(".burst()")
 
 
 def test_equally_named_services_of_two_namespaces_get_their_own_files() -> None:
