@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 import subprocess
 import sys
@@ -21,7 +22,7 @@ from tests.lab.example import kubectl
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="prove")]
 
-TIME_S = 2400
+TIME_S = 3600  # the default plan for eight services, its repetitions, and the node faults that come last
 PLANTED = {
     (WeaknessKind.HIDDEN_DEPENDENCY, "store/checkout", "store/tax"),
     (WeaknessKind.MISSING_TIMEOUT, "store/frontend", "store/recommendations"),
@@ -68,7 +69,12 @@ def test_one_command_names_exactly_the_planted_weaknesses_with_shared_faults(
     tested = Counter(each.subject.column for each in run.plan.tested)
     assert set(tested) >= {"dependency", "pod", "rollout", "crash", "node", "drain"}, output
     assert min(tested["pod"], tested["rollout"]) > SERVICE_COUNT / 2, output
-    assert 2 * len(run.experiments) <= len(run.plan.tested), output
+    plan = re.search(r"Plan for store: (?P<faults>\d+) faults for (?P<tests>\d+) of", output)
+    assert plan is not None, output
+    assert 2 * int(plan["faults"]) <= int(plan["tests"]), output
+    # After an overload, fewer services share a fault than the plan had announced.
+    if not any(experiment.starvation for experiment in run.experiments):
+        assert 2 * len(run.experiments) <= len(run.plan.tested), output
     summary = " ".join(result.stdout.split())
     if expected:
         assert result.returncode == 1

@@ -13,7 +13,7 @@ from evenkeel.base.result.plan import ADVICE, Invariant, Subject, Untested, Weak
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.prove.lost_work import Losses
 from evenkeel.chaos.prove.model import Application, own_target
-from evenkeel.chaos.prove.scenarios import DNS
+from evenkeel.chaos.prove.scenarios import DNS, NODE
 from evenkeel.chaos.prove.trial import Sighting
 from evenkeel.chaos.result import PASS, UNKNOWN, Verdict
 
@@ -197,8 +197,9 @@ def _is_same(first: Weakness, second: Weakness) -> bool:
     if first.key == second.key:
         return True
     is_symptom = any(kinds == set(pair) for pair in _CAUSES_WITH_SYMPTOMS)
-    # Without DNS, a service loses all that it calls by name.
+    # Without DNS, a service loses all that it calls by name. With a node, it may also lose a pod of its own.
     dependencies = {first.dependency, second.dependency}
-    is_dns_for_other = DNS in dependencies and "" not in dependencies and first.accepted_by == second.accepted_by
-    is_same_place = first.service == second.service and (len(dependencies) == 1 or is_dns_for_other)
+    includes_other = NODE in dependencies or (DNS in dependencies and "" not in dependencies)
+    is_same_loss = len(dependencies) == 1 or (includes_other and first.accepted_by == second.accepted_by)
+    is_same_place = first.service == second.service and is_same_loss
     return is_same_place and first.invariant is second.invariant and (len(kinds) == 1 or is_symptom)

@@ -18,7 +18,7 @@ from evenkeel.chaos.prove import needs
 from evenkeel.chaos.prove.durations import PROPAGATION_S, RESPOND_WITHIN_S, hold_beyond_s
 from evenkeel.chaos.prove.model import KUBERNETES_API
 from evenkeel.chaos.prove.replacement import Replacement
-from evenkeel.chaos.prove.scenarios import Hits
+from evenkeel.chaos.prove.scenarios import NODE, Hits
 from evenkeel.chaos.prove.scene import FAINT, Scene, summary, usual_error
 from evenkeel.chaos.prove.trial import MIN_CALLS, REJECTIONS, Requests, Sighting, Trial, is_server_error, outcome
 from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
@@ -145,7 +145,8 @@ def _harm_to_independent_requests(scene: Scene) -> Sighting | None:
 
 def recovery(scene: Scene) -> Iterator[Sighting]:
     """After a fault, everything works again without help. The restart that cures it shows where the bad state was."""
-    for service, dependency in [(scene.service, scene.dependency), *scene.callers()]:
+    for service, called in [(scene.service, scene.dependency), *scene.callers()]:
+        dependency = NODE if scene.loses_several(service) else called
         if dependency or scene.trial.fault.procedure.restarts_container:
             yield from _cured_journeys(scene, service, dependency)
         yield from _broken_service(scene, service, dependency)
@@ -158,23 +159,35 @@ def recovery(scene: Scene) -> Iterator[Sighting]:
 
 def _broken_service(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
     """A service that came back together with one that it calls is left out."""
-    trial, hit = scene.trial, scene.service
+    trial = scene.trial
     is_root = service in trial.restarted or scene.application.is_root(service, trial.failing)
     if service not in trial.failing or not is_root:
         return
     requests = next((requests for requests in trial.of([service]) if requests.is_failing), None)
     evidence = _still_failing(trial, requests)
     cure = f"; a restart of {trial.cured_by[service]} cured it" if service in trial.cured_by else ""
-    if service == hit and not dependency and not trial.fault.procedure.restarts_container:
-        kind, blamed, evidence = Kind.NO_RECOVERY, (hit, ""), evidence + cure
+    if service == scene.service and not dependency and not trial.fault.procedure.restarts_container:
+        kind, blamed, evidence = Kind.NO_RECOVERY, (service, ""), evidence + cure
     elif not trial.restarted.get(service, True):
-        kind, blamed = Kind.NO_RECOVERY if service == hit else Kind.STATE_LOST, (hit, "")
+        kind, blamed = _blame_after_failed_restart(scene, service, dependency)
         evidence += f", and after a restart too{cure}"
     else:
         kind, blamed = Kind.NO_RECOVERY, (service, dependency)
         evidence += ", with a pod that had started without it" if trial.fault.kind is Stage.AWAY_AT_START else ""
         evidence += "; a restart cured it" if trial.restarted.get(service) else ""
     yield scene.sighting(Invariant.RECOVERY, kind, evidence, requests, blamed, lasts=True)
+
+
+def _blame_after_failed_restart(scene: Scene, service: str, dependency: str) -> tuple[Kind, tuple[str, str]]:
+    """Return the kind of weakness, and its service and dependency, if a service stays broken after its own restart.
+
+    The bad state is then in the service that the fault hit. If it hit several, only a cure shows which one has it.
+    """
+    is_one_of_several = dependency == NODE
+    damaged = scene.trial.cured_by.get(service, service) if is_one_of_several else scene.service
+    if damaged != service:
+        return Kind.STATE_LOST, (damaged, "")
+    return Kind.NO_RECOVERY, (service, NODE if is_one_of_several else "")
 
 
 def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:

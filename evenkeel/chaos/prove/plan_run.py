@@ -402,7 +402,7 @@ class PlanRun:
         def shown_now(weaknesses: Iterable[Weakness]) -> str:
             shown = (weakness for weakness in weaknesses if len(results) - 1 in weakness.experiments)
             own = (weakness for weakness in shown if not self.findings.weaknesses.is_explained(weakness, by=confirmed))
-            return ", ".join(map(name, own))
+            return ", ".join(dict.fromkeys(map(name, own)))  # a shared fault has a suspicion for each target
 
         suspected = (each.weakness for sightings in self.findings.weaknesses.suspected.values() for each in sightings)
         new, earlier = confirmed[known:], confirmed[:known]

@@ -11,6 +11,7 @@ from evenkeel.base.result.plan import Invariant, Stage
 from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
 
 DNS = "DNS"  # as the dependency of a weakness
+NODE = "a node"  # as the dependency of a weakness, if the node ran several services that may be the cause
 
 
 class Hits(Enum):

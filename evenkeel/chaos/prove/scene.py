@@ -93,6 +93,14 @@ class Scene:
             return frozenset()  # its callers are cut off from each other
         return self.application.suspects(fault, service) - {fault.target_of(self.subject)}
 
+    def loses_several(self, service: str) -> bool:
+        """Return whether the disrupted nodes ran more than one of the service and those that it calls."""
+        fault = self.trial.fault
+        if not fault.hits_nodes:
+            return False
+        origins = self.application.origins(fault, fault.targets[0])
+        return len(self.application.needs(service, with_soft=True).intersection(origins)) > 1
+
     def first_trouble(self, service: str) -> float:
         """Return when a pod of the service first turned unready, restarted or was deleted, since the injection."""
         pods = self.trial.pods_of(service)

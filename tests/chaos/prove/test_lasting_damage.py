@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 import os
 import random
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from datetime import date
 from typing import Any
@@ -19,12 +19,12 @@ from evenkeel.base.result.plan import ADVICE, Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
 from evenkeel.chaos.history import pod_output
 from evenkeel.chaos.prove.model import PlannedFault
-from evenkeel.chaos.prove.scenarios import DNS
+from evenkeel.chaos.prove.scenarios import DNS, NODE
 from evenkeel.chaos.prove.trial import Requests, Trial
-from tests.chaos.prove.applications import application, service
+from tests.chaos.prove.applications import application, cell, service
 from tests.chaos.prove.trials import Failing, Rehearsal, hanging, journey, new_pod, old_pod, requests, trial
 
-WEB, DB, BLOG = "shop/web", "shop/db", "shop/blog"
+WEB, DB, CACHE, BLOG = "shop/web", "shop/db", "shop/cache", "shop/blog"
 SHOP = application(
     service(WEB, replicas=2),
     service(DB),
@@ -93,6 +93,49 @@ def test_what_nothing_cures_needs_no_repetition_while_the_control_group_works(
     sent = requests(WEB, Failing(1)), requests(BLOG, *control)
     run = rehearse(Stage.DNS, WEB, *sent, restarted={WEB: False}, incurable=[WEB])
     assert (len(run.faults), run.exit_code) == (faults, 1)
+
+
+def drain(*, on_node: Collection[str], after_rollout_of: str = "", **fields: Any) -> Rehearsal:
+    """Return a run in which `web`, which calls `db` and `cache`, stays broken after the node `a` is drained."""
+    services = [
+        service(name, cell(Scenario.DRAIN), nodes="a") if name in on_node else service(name, nodes="b")
+        for name in (WEB, DB, CACHE)
+    ]
+    shop = application(*services, calls=f"{WEB}>{DB} {WEB}>{CACHE}", is_whole=bool(after_rollout_of))
+
+    def record(planned: PlannedFault) -> Trial:
+        if planned.hits_nodes or after_rollout_of in planned.targets:
+            return trial(planned, requests(WEB, Failing(1)), requests(DB), requests(CACHE), **fields)
+        return trial(planned, requests(WEB), requests(DB), requests(CACHE))
+
+    return Rehearsal(shop, Scenario.DRAIN, Scenario.ROLLOUT).run(record)
+
+
+@pytest.mark.parametrize(
+    ("on_node", "dependency"),
+    [([DB], DB), ([DB, CACHE], NODE), ([WEB, DB], NODE), ([WEB, DB, CACHE], NODE)],
+)
+def test_a_drain_names_the_dependency_only_if_the_node_ran_no_other_cause(on_node: list[str], dependency: str) -> None:
+    run = drain(on_node=on_node, restarted={WEB: True})
+    assert (keys(run), run.findings.weaknesses.unconfirmed()) == ([(WeaknessKind.NO_RECOVERY, WEB, dependency)], [])
+
+
+def test_a_drain_that_breaks_a_service_again_is_evidence_for_its_known_weakness() -> None:
+    run = drain(on_node=[WEB, DB, CACHE], after_rollout_of=DB, restarted={WEB: True})
+    assert (keys(run), run.findings.weaknesses.unconfirmed()) == ([(WeaknessKind.NO_RECOVERY, WEB, DB)], [])
+    faults = [run.faults[index] for index in run.findings.weaknesses.confirmed[0].experiments]
+    assert {fault.kind for fault in faults} == {Scenario.ROLLOUT, Scenario.DRAIN}
+
+
+@pytest.mark.parametrize(
+    ("cured_by", "expected"),
+    [({WEB: DB}, (WeaknessKind.STATE_LOST, DB, "")), ({}, (WeaknessKind.NO_RECOVERY, WEB, NODE))],
+    ids=["cured", "not cured"],
+)
+def test_a_drain_blames_one_of_its_dependencies_only_if_restarting_that_one_cures_the_caller(
+    cured_by: dict[str, str], expected: tuple[str, str, str]
+) -> None:
+    assert keys(drain(on_node=[WEB, DB, CACHE], restarted={WEB: False}, cured_by=cured_by)) == [expected]
 
 
 def test_errors_that_end_whenever_a_new_pod_is_ready_are_not_ready_too_early() -> None:
