@@ -151,7 +151,8 @@ def test_an_observer_sees_a_rollout_after_a_new_token_and_an_api_restart_and_ctr
         log_in("first")
         options = [f"--kubeconfig={kubeconfig}", f"--run-dir={tmp_path}", f"--app-url={app.app_url}"]
         options += with_probe_pods(tmp_path) if verbs == "*" else []
-        command = [sys.executable, "-m", "evenkeel", "prove", app.app, *options, "--during=sleep 3600"]
+        command = ["env", "--default-signal=INT"]  # a test run in the background ignores Ctrl-C, and would pass that on
+        command += [sys.executable, "-m", "evenkeel", "prove", app.app, *options, "--during=sleep 3600"]
         with subprocess.Popen(
             command, process_group=0, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
         ) as process:

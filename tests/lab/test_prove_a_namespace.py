@@ -73,7 +73,7 @@ def test_one_command_names_exactly_the_planted_weaknesses_with_shared_faults(
     assert plan is not None, output
     assert 2 * int(plan["faults"]) <= int(plan["tests"]), output
     # After an overload, fewer services share a fault than the plan had announced.
-    if not any(experiment.starvation for experiment in run.experiments):
+    if not any(fault.starvation and fault.verdict is model.Verdict.UNKNOWN for fault in run.experiments):
         assert 2 * len(run.experiments) <= len(run.plan.tested), output
     summary = " ".join(result.stdout.split())
     if expected:
