@@ -20,7 +20,7 @@ from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems.catalogue import find, leader_based_systems
 from evenkeel.lab.systems.system import System
 from evenkeel.lab.systems.volumes import HOST_PATH_ROOT
-from tests.chaos.data.checking import check, wait_for_writes
+from tests.chaos.clients.data.checking import check, wait_for_writes
 from tests.chaos.recovery.seen_failing import reasons, seen_failing
 from tests.lab.example import kubectl
 from tests.lab.recovery_controls import evaluate_recovery

@@ -105,7 +105,8 @@ def test_load_process_group_is_terminated() -> None:
 
 @pytest.mark.nightly(part="standalone")
 @pytest.mark.parametrize(
-    "tests", ["safety", "prober/test_prober.py", "load/test_traffic.py", "test_data_during_a_fault.py"]
+    "tests",
+    ["safety", "clients/prober/test_prober.py", "load/test_traffic.py", "experiment/test_data_during_a_fault.py"],
 )
 def test_test_suites_that_start_child_processes_pass(tests: str, tmp_path: Path) -> None:
     process = python("-m", "pytest", "-q", f"--basetemp={tmp_path / 'tests'}", f"tests/chaos/{tests}")

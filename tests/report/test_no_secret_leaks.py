@@ -19,7 +19,7 @@ from evenkeel.report.exchange import openmetrics
 from evenkeel.report.formats import EXPORT_FORMATS, FORMATS
 from tests.adversarial.input import hostile_server
 from tests.adversarial.secrets.test_object_secrets_are_redacted import list_handlers
-from tests.nightly import bucket
+from tests.cli.scheduled import bucket
 
 pytestmark = pytest.mark.integration
 

@@ -15,9 +15,9 @@ from evenkeel.base.result.base_types import Verdict
 from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.history.writes import DUPLICATED, LOST
 from evenkeel.testing import DataStore, eventually
-from tests.chaos.data import servers
-from tests.chaos.data.checking import RATE, check, wait_for_writes
-from tests.chaos.data.servers import Server
+from tests.chaos.clients.data import servers
+from tests.chaos.clients.data.checking import RATE, check, wait_for_writes
+from tests.chaos.clients.data.servers import Server
 
 pytestmark = pytest.mark.integration
 

@@ -17,7 +17,7 @@ from evenkeel.kube.kubernetes_yaml import load_documents
 from evenkeel.kube.objects.base import INTERNAL_PREFIX
 from evenkeel.kube.snapshot import manifests
 from tests.audit.regressions.test_base import application, git
-from tests.base.policy.shop import evenkeel
+from tests.base.profile.shop import evenkeel
 from tests.sources.conftest import renderers  # noqa: F401
 from tests.sources.files import write
 from tests.sources.test_environments import CHART

@@ -14,12 +14,12 @@ import pytest
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.measuring import probing
+from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.conftest import api as api
 from tests.chaos.conftest import quick as quick
 from tests.chaos.conftest import settings as settings
 from tests.chaos.conftest import state as state
 from tests.chaos.fake_api import PODS, FakeApi
-from tests.chaos.prober.local_server import LocalServer
 
 OnInjection = Callable[[Callable[[], None]], None]
 

@@ -7,7 +7,7 @@ import pytest
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from tests.adversarial.measurement.conftest import OnInjection
-from tests.chaos.prober.local_server import LocalServer
+from tests.chaos.clients.prober.local_server import LocalServer
 
 pytestmark = pytest.mark.integration(waits=True)
 

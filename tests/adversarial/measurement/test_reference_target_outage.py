@@ -11,8 +11,8 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.kube.clusters.cluster import ExternalUrls
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.adversarial.measurement.conftest import OnInjection
+from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.fake_api import FakeApi
-from tests.chaos.prober.local_server import LocalServer
 
 pytestmark = pytest.mark.timed
 

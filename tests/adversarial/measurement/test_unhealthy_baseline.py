@@ -12,8 +12,8 @@ from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import baseline
+from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.fake_api import PODS, FakeApi
-from tests.chaos.prober.local_server import LocalServer
 
 pytestmark = pytest.mark.integration(waits=True)
 

@@ -12,7 +12,7 @@ from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.recording import ServiceRecording
 from evenkeel.chaos.load.seconds import TrafficStats
 from evenkeel.chaos.load.traffic import RunningTraffic, Traffic
-from tests.chaos.prober.local_server import LocalServer
+from tests.chaos.clients.prober.local_server import LocalServer
 
 
 def record_traffic(folder: Path, disrupt: Callable[[RunningTraffic], None], hold_s: float) -> ServiceRecording:

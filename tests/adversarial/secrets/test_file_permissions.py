@@ -15,7 +15,7 @@ from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.cli.report import app
 from evenkeel.cli.suite_runner import audit
 from evenkeel.kube.snapshot import manifests, saved
-from tests.chaos.prober.local_server import LocalServer
+from tests.chaos.clients.prober.local_server import LocalServer
 
 MANIFEST = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings, namespace: shop}\n"
 

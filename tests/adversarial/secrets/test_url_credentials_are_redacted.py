@@ -12,10 +12,10 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import runner
 from evenkeel.cli.suite_runner import audit
+from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.load.conftest import service, settings, simulated  # noqa: F401 - fixtures
 from tests.chaos.load.simulated import SimulatedCluster
 from tests.chaos.load.test_existing_service import HPA_PATH, existing_service_settings, hpa  # noqa: F401 - a fixture
-from tests.chaos.prober.local_server import LocalServer
 from tests.kube.prometheus.server import serving
 from tests.run_files import content_of
 

@@ -22,8 +22,8 @@ from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Result, Target, Verdict
 from evenkeel.kube.clusters.nodes.pod_filter import Destination
+from tests.chaos.checks.test_caller_behavior import PROBE, Caller, during, probed
 from tests.chaos.fake_api import PODS, FakeApi
-from tests.chaos.test_caller_behavior import PROBE, Caller, during, probed
 
 DB = "/api/v1/namespaces/data/services/db"
 EDGE = "reference/web=data/db"

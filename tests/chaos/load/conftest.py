@@ -10,8 +10,8 @@ import pytest
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import clean_up
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
+from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.load.simulated import SimulatedCluster
-from tests.chaos.prober.local_server import LocalServer
 
 
 @pytest.fixture

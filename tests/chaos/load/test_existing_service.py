@@ -10,10 +10,10 @@ import pytest
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import runner
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
+from tests.chaos.clients.prober.local_server import LocalServer
+from tests.chaos.clients.prober.servers import http_server
+from tests.chaos.clients.traffic.shop import serving, write_locustfile
 from tests.chaos.load.simulated import SimulatedCluster
-from tests.chaos.prober.local_server import LocalServer
-from tests.chaos.prober.servers import http_server
-from tests.chaos.traffic.shop import serving, write_locustfile
 
 pytestmark = pytest.mark.integration(waits=True)
 

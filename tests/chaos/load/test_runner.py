@@ -18,9 +18,9 @@ from evenkeel.chaos.load import runner
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import explain
 from evenkeel.chaos.safety import run_namespace
+from tests.chaos.checks.test_starvation import share_machine
+from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.load.simulated import SimulatedCluster
-from tests.chaos.prober.local_server import LocalServer
-from tests.chaos.test_starvation import share_machine
 
 pytestmark = pytest.mark.integration(waits=True)
 

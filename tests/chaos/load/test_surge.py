@@ -20,9 +20,9 @@ from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.load import own_service, runner, scale_down_window, surge
 from evenkeel.chaos.load.seconds import sum_stats
 from evenkeel.chaos.load.traffic import RunningTraffic
+from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.fake_api import pod
 from tests.chaos.load.simulated import SimulatedCluster, merge
-from tests.chaos.prober.local_server import LocalServer
 
 SCALERS = "/apis/autoscaling/v2/namespaces/reference/horizontalpodautoscalers"
 DEPLOYMENT = "/apis/apps/v1/namespaces/reference/deployments/web"

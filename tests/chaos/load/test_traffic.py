@@ -14,7 +14,7 @@ import pytest
 from evenkeel.chaos.load import traffic
 from evenkeel.chaos.load.seconds import sum_stats
 from evenkeel.chaos.load.traffic import RunningTraffic, Traffic, TrafficError
-from tests.chaos.prober.local_server import LocalServer
+from tests.chaos.clients.prober.local_server import LocalServer
 
 pytestmark = pytest.mark.integration
 

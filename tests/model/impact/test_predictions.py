@@ -21,7 +21,7 @@ from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
-from tests.chaos.prober.local_server import LocalServer
+from tests.chaos.clients.prober.local_server import LocalServer
 from tests.lab.waiting import wait
 from tests.model.impact.clusters import estimate_matrix
 

@@ -11,8 +11,8 @@ import pytest
 from evenkeel.base.result.model import Verdict, encode
 from evenkeel.report.history import index, stores
 from evenkeel.report.history.stores import StoreError
-from tests.chaos.data import object_store
-from tests.chaos.data.object_store import ObjectStore
+from tests.chaos.clients.data import object_store
+from tests.chaos.clients.data.object_store import ObjectStore
 from tests.report.history.synthetic_runs import nightly_run, replica_control
 
 pytestmark = pytest.mark.integration

@@ -1,0 +1,48 @@
+"""A disruptive run is refused while another one is active in the cluster."""
+
+from __future__ import annotations
+
+import re
+import socket
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.chaos.conftest import api, quick  # noqa: F401 - fixtures
+from tests.chaos.fake_api import FakeApi
+from tests.chaos.run_process import Run
+from tests.cli.scheduled.test_adverse_conditions import last_line, run
+
+pytestmark = pytest.mark.integration
+
+
+DISRUPTIVE_COMMANDS = {
+    "one fault": ("prove", "--fault", "pod-kill"),
+    "everything": ("run", "--cluster=kubeconfig"),
+}
+
+
+@pytest.fixture
+def first(api: FakeApi, quick: Path, tmp_path: Path) -> Iterator[Run]:  # noqa: F811
+    """A night with more faults than there is time for."""
+    night = Run(api, quick, tmp_path, options=["--fault=pod-kill"] * 50)
+    night.wait_for_injection()
+    yield night
+    night.close()
+
+
+@pytest.mark.parametrize("command", DISRUPTIVE_COMMANDS.values(), ids=DISRUPTIVE_COMMANDS)
+def test_second_run_is_refused_and_names_the_active_run(
+    command: tuple[str, ...],
+    first: Run,
+    api: FakeApi,  # noqa: F811
+    tmp_path: Path,
+) -> None:
+    where = ("--kubeconfig", api.kubeconfig(tmp_path), "--context=fake", "--run-dir", tmp_path / "second")
+    second = run(*command, *where, "--allow-disruption", EVENKEEL_STATE=str(tmp_path / "second-state"))
+    assert second.returncode == 4, second.stdout + second.stderr
+    who = rf"run-\S+ on {re.escape(socket.gethostname())}, since \d{{4}}-\d\d-\d\dT\d\d:\d\d:\d\d UTC"
+    output = rf"another run is in progress in this cluster: {who}\. Retry when it has ended"
+    assert re.search(output, last_line(second))
+    assert not (tmp_path / "second-state").exists(), "the second night has changed nothing that it would undo"
