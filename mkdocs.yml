@@ -75,5 +75,4 @@ nav:
       - explanation/prove.md
       - explanation/public-applications.md
       - explanation/architecture.md
-      - explanation/walkthroughs.md
       - explanation/decisions.md

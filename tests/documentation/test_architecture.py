@@ -1,4 +1,4 @@
-"""The two code walkthroughs stay short, and name files and symbols that exist."""
+"""The two walkthroughs of the architecture page stay short, and name files and symbols that exist."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ STEP = re.compile(r"^\d+\. `([^`]+)`,\s+`([^`]+)`", re.MULTILINE)
 
 def walkthroughs() -> dict[str, list[tuple[str, str]]]:
     """Return the steps of each walkthrough by its heading, as pairs of a file and a symbol."""
-    text = (ROOT / "docs" / "explanation" / "walkthroughs.md").read_text()
+    text = (ROOT / "docs" / "explanation" / "architecture.md").read_text()
     sections = {section.partition("\n")[0]: section for section in text.split("\n## ")}
     return {title: steps for title, section in sections.items() if (steps := STEP.findall(section))}
 
