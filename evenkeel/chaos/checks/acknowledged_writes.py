@@ -37,7 +37,11 @@ MIN_REPORTED_OUTAGE_S = 1.0
 def violations(
     groups: Sequence[Mapping[int, Call]], stored: Sequence[int], refused: Sequence[int] = ()
 ) -> dict[str, list[int]]:
-    """Return the numbers of the writes for each violation that occurs. The order must hold within each group."""
+    """Return the numbers of the offending writes for each kind of violation that occurs, such as `LOST`.
+
+    Each of `groups` has the writes of one writer by their number, and their order must hold within the group. `stored`
+    has the numbers that were read back, in the system's order. `refused` has those that were rejected or never sent.
+    """
     found = anomalies((number for group in groups for number, write in group.items() if write.ok), stored)
     found[OUT_OF_ORDER] = sorted(number for group in groups for number in out_of_order(group, stored))
     found[REFUSED_BUT_STORED] = sorted(set(refused).intersection(stored))
@@ -45,7 +49,10 @@ def violations(
 
 
 def of_api(samples: Sequence[Sample], read: ApiWrites, times: FaultTimes, clock: Clock) -> Check:
-    """Check the writes to the Kubernetes API. A restore may lose those that were acknowledged during its injection."""
+    """Check the writes to the Kubernetes API. `samples` are the writes, and `read` is what was read back.
+
+    A restore of etcd is allowed to lose the writes that were acknowledged during its injection, after the snapshot.
+    """
     if read.problem:
         return checked(CHECK_NAME, None, f"the writes could not be read back: {read.problem}")
     stored = set(read.stored)
@@ -98,10 +105,16 @@ def of_data(data: DataWrites, times: FaultTimes, clock: Clock) -> Check:
     if registers := {operation.register for operation in data.operations}:
         passed.append(f"{len(registers)} registers never went back in time")
     reasons = "; ".join([*failures, *doubts] or passed)
+    if failures:
+        verdict = FAIL
+    elif doubts:
+        verdict = UNKNOWN
+    else:
+        verdict = PASS
     return Check(
         name=DATA_CHECK_NAME,
         subject=data.address,
-        verdict=FAIL if failures else UNKNOWN if doubts else PASS,
+        verdict=verdict,
         message=f"{data.address}: {_counts(calls, len(data.refused))}; {reasons}",
     )
 
@@ -127,7 +140,10 @@ def _describe(found: Mapping[str, Sequence[int]], writes: Mapping[int, Call], cl
 
 
 def _check_registers(operations: Sequence[RegisterOperation], clock: Clock) -> tuple[list[str], list[str]]:
-    """Return the first violation of linearizability, if any, and why registers could not be checked."""
+    """Return two lists of messages: a violation of linearizability, and the registers that could not be checked.
+
+    The first list has at most one message, which counts the violations and describes the first.
+    """
     registers = defaultdict(list)
     for operation in operations:
         registers[operation.register].append(operation)
@@ -140,4 +156,6 @@ def _check_registers(operations: Sequence[RegisterOperation], clock: Clock) -> t
                 )
         except SearchLimitError as error:
             doubts.append(f"register {register}: {error}")
-    return [f"{len(stale)} of {len(registers)} registers went back in time: {first}" for first in stale[:1]], doubts
+    if not stale:
+        return [], doubts
+    return [f"{len(stale)} of {len(registers)} registers went back in time: {stale[0]}"], doubts

@@ -29,7 +29,7 @@ class Kind(StrEnum):
 
     @property
     def scenarios(self) -> list[Scenario]:
-        """The scenarios of which it is a case, the closest first."""
+        """The scenarios of the failure matrix that this kind of disruption is a case of, the closest first."""
         if self in (Kind.DRAIN, Kind.REPLACEMENT):
             return [Scenario.DRAIN, Scenario.UPGRADE]
         return [{Kind.NODE_FAILURE: Scenario.NODE, Kind.ROLLOUT: Scenario.ROLLOUT}.get(self, Scenario.POD)]
@@ -56,7 +56,10 @@ class Disruption:
         return max(ends, default=self.start)
 
     def tested(self, service: str) -> bool:
-        """Return whether it was seen to be a whole drain or rollout for the service, and so may show it to be `ok`."""
+        """Return whether the disruption was a complete drain or rollout of the service, whose timing is known.
+
+        Only such a disruption can show that the service survives the scenario.
+        """
         losses = [loss for loss in self.losses if loss.service == service]
         if any(loss.began.at - loss.began.since > SETTLE_S for loss in losses):
             return False
@@ -68,21 +71,37 @@ class Disruption:
 def find_disruptions(
     episodes: Iterable[NodeEpisode], losses: Iterable[PodLoss], detection_s: float
 ) -> list[Disruption]:
-    """Return the disruptions in the order of their start. A failed node is noticed after up to `detection_s`."""
+    """Group the node episodes and pod losses into disruptions, and return them in the order of their start.
+
+    A pod loss belongs to the disruption of its node if that explains it. Otherwise the losses of one rollout form one
+    disruption, and any other loss is a disruption of its own. `detection_s` is how long Kubernetes may take to notice a
+    failed node.
+    """
     by_node: dict[str, list[Disruption]] = defaultdict(list)
     for episode in episodes:
-        kind = Kind.NODE_FAILURE if not episode.planned else Kind.REPLACEMENT if episode.deleted else Kind.DRAIN
+        if not episode.planned:
+            kind = Kind.NODE_FAILURE
+        elif episode.deleted:
+            kind = Kind.REPLACEMENT
+        else:
+            kind = Kind.DRAIN
         lead_s = 0.0 if episode.planned else detection_s + SETTLE_S
         by_node[episode.node].append(Disruption(kind, f"Node {episode.node}", episode.began.since, episode, lead_s))
     others: dict[tuple[str, ...], Disruption] = {}
     for loss in losses:
-        disruption = next((each for each in reversed(by_node.get(loss.node, ())) if _took(each.episode, loss)), None)
+        newest_first = reversed(by_node.get(loss.node, ()))
+        disruption = next((candidate for candidate in newest_first if _took(candidate.episode, loss)), None)
         if disruption is None:
             if _is_rollout(loss):
                 workload = f"{loss.pod.partition('/')[0]}/{loss.owner}"
                 kind, target, instance = Kind.ROLLOUT, workload, loss.revision
             else:
-                kind = Kind.EVICTION if loss.evicted else Kind.DELETION if loss.deleted else Kind.UNREADY
+                if loss.evicted:
+                    kind = Kind.EVICTION
+                elif loss.deleted:
+                    kind = Kind.DELETION
+                else:
+                    kind = Kind.UNREADY
                 target, instance = f"Pod {loss.pod} on {loss.node}", loss.uid
             disruption = others.setdefault((kind, target, instance), Disruption(kind, target, loss.began.since))
         disruption.losses.append(loss)
@@ -95,7 +114,11 @@ def _is_rollout(loss: PodLoss) -> bool:
 
 
 def _took(episode: NodeEpisode | None, loss: PodLoss) -> bool:
-    """Return whether the loss is due to the node. A cordon alone takes no pod out of service."""
+    """Return whether a node's episode has caused the loss of a pod on that node.
+
+    The loss must fall within the episode, or follow the unplanned deletion of the node. A cordon alone takes no pod out
+    of service, so the node must also have been down, or the pod must have been deleted outside a rollout.
+    """
     if episode is None or not episode.began.since - WATCH_DELAY_S <= loss.began.at:
         return False
     if loss.began.since > episode.ended + (inf if episode.deleted and not episode.planned else WATCH_DELAY_S):
@@ -107,17 +130,22 @@ class Causes:
     """Finds the disruptions behind the outages of one service."""
 
     def __init__(self, disruptions: Sequence[Disruption], service: str, needs: Collection[str]) -> None:
-        """`needs` are the services that it depends on, directly or not."""
+        """Prepare the search for `service`. `needs` are the services that it depends on, directly or indirectly."""
         losses = [(disruption, loss) for disruption in disruptions for loss in disruption.losses]
-        self._own = [each for each in losses if each[1].service == service]
-        self._needed = [each for each in losses if each[1].service in needs]
-        self._nodes = [(each, each.episode) for each in disruptions if each.episode is not None]
+        self._own = [(disruption, loss) for disruption, loss in losses if loss.service == service]
+        self._needed = [(disruption, loss) for disruption, loss in losses if loss.service in needs]
+        self._nodes = [(disruption, disruption.episode) for disruption in disruptions if disruption.episode is not None]
 
     def of(self, outage: Interval) -> tuple[Disruption, ...]:
         """Return the causes of an outage, judged by time; none if nothing happened near it.
 
-        They are the disruptions for which a pod of the service was missing, or else one of a dependency. Failing that,
-        it is the nearest change to such a pod, and then to any node, and last a node that came back soon after.
+        The first of these rules that finds something decides:
+
+        1. The disruptions because of which a pod of the service was missing during the outage.
+        2. The same for the pods of its dependencies.
+        3. The nearest change to any of those pods, up to `SETTLE_S` seconds before the outage.
+        4. The nearest change to any of those pods or to any node, up to `NEARBY_S` seconds before the outage.
+        5. A node that was out of service when the outage began, and came back during it or soon after.
         """
         for losses in (self._own, self._needed):
             missing = [
@@ -127,7 +155,7 @@ class Causes:
             ]
             # A pod fails before that is noticed, but a deletion can't have caused an outage that was there already.
             latest = outage.start + WATCH_DELAY_S
-            if any(not loss.deleted or loss.began.since - each.lead_s <= latest for each, loss in missing):
+            if any(not loss.deleted or loss.began.since - cause.lead_s <= latest for cause, loss in missing):
                 return tuple(dict.fromkeys(disruption for disruption, _ in missing))
         pods = [
             (_distance(outage, loss.began.at, loss.replaced, loss.gone), disruption)
@@ -150,6 +178,9 @@ class Causes:
 
 
 def _distance(outage: Interval, *moments: float) -> float:
-    """Return the seconds from the nearest moment to the start of the outage. One that follows it is no cause."""
+    """Return the seconds between the start of the outage and the nearest moment, or infinity without one.
+
+    A moment more than `WATCH_DELAY_S` after the start is ignored, because it can't be the cause.
+    """
     earlier = [moment for moment in moments if moment <= outage.start + WATCH_DELAY_S]
     return min((abs(outage.start - moment) for moment in earlier), default=inf)

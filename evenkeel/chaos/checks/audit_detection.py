@@ -57,7 +57,11 @@ def check(
     when: str = DURING_FAULT,
     before: ControlBaseline | None = None,
 ) -> Check:
-    """Check that `control` has a finding about the object `about` in the live cluster. An error makes it unknown."""
+    """Check that `control` has a finding about the object `about` in the live cluster.
+
+    Findings that are already in the baseline `before` don't count. If the control can't be evaluated, the check is
+    unknown.
+    """
     before = before or ControlBaseline()
     try:
         outcome, _ = _evaluate_control(cluster, profile, control, before.kinds)

@@ -75,11 +75,11 @@ class AuditSummary(msgspec.Struct, frozen=True, kw_only=True):
 
     findings: frozenset[FindingKey]
     unknown: frozenset[str]  # controls that could not be evaluated
-    evaluated: int  # controls that could
+    evaluated: int  # the number of controls that could be evaluated
     unread: Mapping[str, str] = {}  # kinds of objects that could not be read, with the reason
     nodes: Sequence[Node] = ()
     crashing_pods: frozenset[str] = frozenset()  # pods that have restarted and are not Ready, as findings name them
-    dependents: Mapping[str, set[str]] | None = None  # the objects that suffer with a workload, Service or pod UID
+    dependents: Mapping[str, set[str]] | None = None  # as `_dependents` returns them
 
     @property
     def complete(self) -> bool:
@@ -111,6 +111,11 @@ def summarize(snapshot: Snapshot, profile: Profile) -> AuditSummary:
 
 
 def _dependents(snapshot: Snapshot, profile: Profile) -> dict[str, set[str]] | None:
+    """Return, for each pod UID, workload and Service, the objects that a fault on it affects directly.
+
+    A pod affects its workload. A workload affects its pods, Services and PodDisruptionBudgets. A dependency affects its
+    callers. The result is None if the snapshot lacks a kind of object that this needs.
+    """
     dependents: dict[str, set[str]] = defaultdict(set)
     with suppress(Unreadable):
         for pod in snapshot.list_objects(Pod):
@@ -130,7 +135,10 @@ def _dependents(snapshot: Snapshot, profile: Profile) -> dict[str, set[str]] | N
 
 
 def _within_blast_radius(before: AuditSummary, after: AuditSummary, hit: Collection[str] | None) -> AuditSummary:
-    """Return `after` without the findings on objects that don't depend on `hit`, if that is known."""
+    """Return `after` with only the findings on the objects in `hit` and on those that depend on them.
+
+    `after` is returned unchanged if `hit` or the dependencies are unknown.
+    """
     if hit is None or before.dependents is None or after.dependents is None:
         return after
     reached = set(hit)
@@ -138,7 +146,8 @@ def _within_blast_radius(before: AuditSummary, after: AuditSummary, hit: Collect
     while further := {other for graph in graphs for name in reached for other in graph.get(name, ())} - reached:
         reached |= further
     findings = frozenset(finding for finding in after.findings if finding.object in reached)
-    # Anybody's new object can keep a control from being evaluated. An unread kind is still a doubt.
+    # An unrelated new object can keep a control from being evaluated, so that is not held against the fault. A kind of
+    # object that could not be read still makes the check unknown.
     return msgspec.structs.replace(after, findings=findings, unknown=after.unknown & before.unknown)
 
 
@@ -150,8 +159,9 @@ def _without_changes(after: AuditSummary, changed: Collection[str]) -> AuditSumm
 
 
 def controls() -> list[Control]:
-    """Return the audit controls that need only a snapshot. This excludes the control on waivers, which evaluates the
-    run.
+    """Return the audit controls that need only a snapshot.
+
+    This excludes the control on waivers, which evaluates a whole run.
     """
     available = {"snapshot", "profile", "expect", *VIEW_FIXTURES}
     all_controls = catalogue.all_controls().values()
@@ -174,6 +184,7 @@ def _finding_key(control: Control, finding: Finding) -> FindingKey:
 
 
 def _stable_name(subject: Object) -> str:
+    """Return a name that survives the object's replacement, such as "Pod of ReplicaSet shop/web-5d4f"."""
     owner = subject.controller
     return f"{subject.kind} of {owner.kind} {subject.namespace}/{owner.name}" if owner else subject.reference
 
@@ -194,6 +205,11 @@ def possibly_older_findings(before: AuditSummary, after: AuditSummary) -> list[s
 
 
 def _added_findings(before: AuditSummary, after: AuditSummary) -> list[FindingKey]:
+    """Return the findings that only `after` has, without those that the fault is not to blame for.
+
+    Left out are findings that a new node shares with its pool, findings on pods that were crashing already, and restart
+    counts.
+    """
     added = sorted(
         (finding for finding in after.findings - before.findings if not _inherited(finding, before, after)), key=str
     )
@@ -220,7 +236,7 @@ def _renamed(finding: FindingKey, name: str, other: str) -> FindingKey:
 
 
 class Audits:
-    """Runs the audits before and after each fault of a run. A fault is not blamed for what an earlier one left."""
+    """Runs the audits before and after each fault of a run, so that no fault is blamed for an earlier one's damage."""
 
     def __init__(
         self,

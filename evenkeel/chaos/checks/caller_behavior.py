@@ -15,7 +15,7 @@ from evenkeel.chaos.clients.probes.served import Sent
 
 MIN_FAILURES = 3  # fewer, or a smaller share, may have another cause
 MIN_FAILED_SHARE = 0.05
-MIN_COVERAGE = 0.5  # of the requests that were due
+MIN_COVERAGE = 0.5  # the share of the scheduled requests that must have a result
 MIN_SLOWDOWN = 2.0
 MIN_ADDED_LATENCY_S = 0.05
 MIN_INTERRUPTED_WAIT_S = 5.0  # a request that the end of the fault releases after this long was hanging
@@ -46,7 +46,7 @@ class Periods(msgspec.Struct, frozen=True, kw_only=True):
 
     baseline: float  # every probe succeeded from here until `injected`
     injected: float
-    in_place: float  # on every pod
+    in_place: float  # the fault was in place on every pod
     released: float  # packets are no longer dropped silently; infinite if the fault was cut short
     ended: float
 
@@ -82,12 +82,13 @@ def recovery(all_series: Sequence[Series], rolled_back: float, *, waited: bool) 
     `waited` says that the caller was given all the time that it is allowed.
     """
     probes = [series for series in all_series if series.target.kind != LONG_TIMEOUT and series.samples]
-    for series in probes if waited else ():
-        last = series.samples[-1].start
-        latest = series.between(max(rolled_back, last - STILL_FAILING_S), float("inf"))
-        if (failed := sum(not sample.ok for sample in latest)) >= MIN_FAILURES:
-            counts = f"{failed} of the last {len(latest)} requests {series.target.request}"
-            return Recovery.NO, f"{counts} still failed {last - rolled_back:.0f} s after the rollback"
+    if waited:
+        for series in probes:
+            last = series.samples[-1].start
+            latest = series.between(max(rolled_back, last - STILL_FAILING_S), float("inf"))
+            if (failed := sum(not sample.ok for sample in latest)) >= MIN_FAILURES:
+                counts = f"{failed} of the last {len(latest)} requests {series.target.request}"
+                return Recovery.NO, f"{counts} still failed {last - rolled_back:.0f} s after the rollback"
     if not any(series.is_functional for series in probes):
         return Recovery.UNKNOWN, "no real request was sent to it"
     for series in probes:
@@ -116,13 +117,22 @@ def _hang(all_series: Sequence[Series], periods: Periods) -> str:
 
 
 def _failure(all_series: Sequence[Series], periods: Periods, *, starved: bool) -> tuple[Response, str]:
-    """Evaluate the probe with the largest share of failures."""
+    """Return `FAILS` or `UNKNOWN` with the evidence, judged by the probe with the largest share of failures.
+
+    The result is unknown if there are too few failures, if a starved machine may explain them, or if requests timed out
+    and were not observed for long enough to rule out a hang.
+    """
     windows = [(series.target, series.between(periods.in_place, periods.ended)) for series in all_series]
     counted = [(target, sent, [sample for sample in sent if not sample.ok]) for target, sent in windows if sent]
-    target, sent, failed = max(counted, key=lambda each: (len(each[2]) >= MIN_FAILURES, len(each[2]) / len(each[1])))
-    outcome = max(failed, key=lambda sample: sum(other.outcome is sample.outcome for other in failed))
-    reason = outcome.error
-    if outcome.outcome is Outcome.TIMEOUT:
+
+    def severity(entry: tuple[Target, list[Sample], list[Sample]]) -> tuple[bool, float]:
+        _, all_samples, failed_samples = entry
+        return len(failed_samples) >= MIN_FAILURES, len(failed_samples) / len(all_samples)
+
+    target, sent, failed = max(counted, key=severity)
+    typical_failure = max(failed, key=lambda sample: sum(other.outcome is sample.outcome for other in failed))
+    reason = typical_failure.error
+    if typical_failure.outcome is Outcome.TIMEOUT:
         reason = f"later than the probe's timeout of {target.timeout_s:g} s"
     evidence = f"{len(failed)} of {len(sent)} requests {target.request} failed ({reason})"
     if len(failed) < max(MIN_FAILURES, MIN_FAILED_SHARE * len(sent)):
@@ -138,11 +148,13 @@ def _failure(all_series: Sequence[Series], periods: Periods, *, starved: bool) -
 
 
 def _is_covered(series: Series, periods: Periods) -> bool:
+    """Return whether enough of the probe's scheduled requests during the fault have a result."""
     due = (periods.ended - periods.in_place) / series.target.interval_s
     return len(series.between(periods.in_place, periods.ended)) >= max(1, MIN_COVERAGE * due)
 
 
 def _latency(functional: Sequence[Series], periods: Periods) -> tuple[Response, str]:
+    """Return `DEGRADES` if the median latency of a probe grew markedly during the fault, or else `UNAFFECTED`."""
     for series in functional:
         before = [sample.duration_s for sample in series.between(periods.baseline, periods.injected) if sample.ok]
         during = [sample.duration_s for sample in series.between(periods.in_place, periods.released)]

@@ -1,4 +1,7 @@
-"""Turns the observations of a fault on edges into one outcome and one check for each edge."""
+"""Turns the observations of a fault on edges into one outcome and one check for each edge.
+
+An edge is the calls from one workload to one of its dependencies.
+"""
 
 from __future__ import annotations
 
@@ -40,7 +43,7 @@ def add_outcomes(history: History, policy: Profile, result: Result) -> None:
     if not edges:
         return
     outside = history.probes.outside
-    # A part of the probes must not stand for all.
+    # If the probes from this machine are missing, the rest must not be taken for the whole result.
     recordings = [] if outside is None else [*(pod.recording for pod in history.probes.pods), outside]
     observations = history.edges.observations or [
         EdgeObservation(hit_packets=history.experiment.proof.after.get(evidence_name(edge), 0)) for edge in edges
@@ -58,7 +61,12 @@ def add_outcomes(history: History, policy: Profile, result: Result) -> None:
             advice = "several of its dependencies were hit at once, so test them one at a time"
             outcome = replace(outcome, response=Response.UNKNOWN, evidence=f"{outcome.evidence}; {advice}")
         unknown = outcome.response is Response.UNKNOWN or outcome.recovers is Recovery.UNKNOWN
-        verdict = FAIL if failed else UNKNOWN if unknown else PASS
+        if failed:
+            verdict = FAIL
+        elif unknown:
+            verdict = UNKNOWN
+        else:
+            verdict = PASS
         result.dependencies.append(outcome)
         result.checks.append(Check(name=CHECK_NAME, subject=str(edge), verdict=verdict, message=describe(outcome)))
 
@@ -83,10 +91,12 @@ def _contradicted(outcome: DependencyOutcome, disturbed: Sequence[Target], *, is
 
 
 def _fails_last(target: Target) -> bool:
+    """Return whether requests still failed in the last bucket of the target's timeline."""
     return any(bucket.failed for bucket in target.timeline[-1:])
 
 
 def _series(recordings: Sequence[Recording], edge: ResolvedEdge) -> list[Series]:
+    """Return the samples of each probe that calls the edge's caller, with one series for each prober."""
     return [
         Series(target, conclusive(recording.samples[target.name]))
         for recording in recordings
@@ -98,6 +108,7 @@ def _series(recordings: Sequence[Recording], edge: ResolvedEdge) -> list[Series]
 def _outcome(
     history: History, edge: ResolvedEdge, observation: EdgeObservation, series: Sequence[Series], *, starved: bool
 ) -> DependencyOutcome:
+    """Return how the caller of one edge responded and recovered, judged by its probes alone."""
     lasted = history.times.injection_finished < NEVER and not history.cut_short
     outcome = DependencyOutcome(
         caller=str(edge.caller),
@@ -106,7 +117,7 @@ def _outcome(
         response=Response.UNKNOWN,
         recovers=Recovery.UNKNOWN,
         evidence=f"{NOT_HIT}; {caller_behavior.PROBE_ADVICE}" if lasted else ENDED_EARLY,
-        probes=sorted({each.target.request for each in series}),
+        probes=sorted({probe_series.target.request for probe_series in series}),
         workload_digest=edge.workload_digest,
         restarted=observation.restarted and bool(observation.hit_packets),
     )
@@ -121,7 +132,7 @@ def _outcome(
     )
     response, evidence = caller_behavior.response(series, periods, starved=starved)
     unsent = {probe.name for probe in history.probes.required if probe.application == outcome.caller}
-    unsent -= {each.target.name for each in series}
+    unsent -= {probe_series.target.name for probe_series in series}
     doubt = next(iter(history.record.problems), "" if lasted and history.edges.observations else ENDED_EARLY)
     if response.strength is Strength.SOFT and (doubt or unsent):
         response = Response.UNKNOWN

@@ -19,7 +19,11 @@ def checks(history: History) -> list[Check]:
 
 
 def allow_for(history: History, target: Target) -> Target:
-    """Return the target with its outage as a lower bound, if the early replacements may have ended that."""
+    """Return the target's result, marked as cut short if it had an outage after an early eviction.
+
+    The early replacement of the pods may have ended that outage, so its length is only a lower bound. A pass then
+    becomes unknown.
+    """
     if not history.times.skipped_s or target.kind.startswith("api-"):
         return target
     evicted, lifted = map(history.clock.to_unix_time, (history.times.evicted_early, history.times.rollback_started))

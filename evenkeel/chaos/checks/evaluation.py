@@ -1,4 +1,4 @@
-"""Turns measurements into findings."""
+"""Reports the results of experiments as findings of a control, through its `Expect`."""
 
 from __future__ import annotations
 

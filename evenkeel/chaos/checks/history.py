@@ -65,7 +65,7 @@ class ProbePod(Struct, frozen=True, kw_only=True):
 class Probes(Struct, frozen=True, kw_only=True):
     """The probes from the start of the baseline until the probers were stopped."""
 
-    since: float = NEVER  # never: the block had none, or ended before they were read
+    since: float = NEVER  # `NEVER` if the block had no probes, or ended before they were read
     until: float = NEVER
     outside: Recording | None = None  # from this machine; None: they could not be read
     pods: Sequence[ProbePod] = ()
@@ -74,14 +74,17 @@ class Probes(Struct, frozen=True, kw_only=True):
 
 
 class SavedCalls(Struct, frozen=True):
-    """A `CallHistory` in a form that can be read back. Probes are apart, because they have more fields."""
+    """A `CallHistory` in a form that can be saved and decoded again.
+
+    The calls of a probe are stored separately in `probes`, because a `Sample` has more fields than a `Call`.
+    """
 
     others: CallHistory
     probes: Sequence[Sample]
 
     @classmethod
     def of(cls, history: CallHistory) -> SavedCalls:
-        """Return the calls of one client, which are all probes or none."""
+        """Return the saved form of one client's calls. Either all of the calls are probe samples, or none is."""
         probes = [
             replace(call, **{field: round(getattr(call, field), 4) for field in ("scheduled", "start", "duration_s")})
             for call in history.calls
@@ -152,7 +155,10 @@ def judging_keys(policy: Profile) -> Profile:
 
 
 def client_keys(policy: Profile) -> dict[str, int]:
-    """Return a checksum for each key of a policy that defines requests. Only a new run can apply a change of one."""
+    """Return a checksum for each setting of a policy that decides which requests are sent, or when a run stops.
+
+    Judging a saved history again can't apply a change to such a setting. `unapplied` uses the checksums to notice one.
+    """
     keys: dict[str, object] = {f"probes of {service}": probes for service, probes in policy.probes.items()}
     keys |= {f"journey {PurePath(journey).name}": None for journey in policy.journeys}
     if policy.stop != Stop():

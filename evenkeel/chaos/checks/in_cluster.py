@@ -39,10 +39,11 @@ def mark_incomplete(target: Target, node: str, problem: str) -> Target:
 def worst_result(results: Sequence[Target]) -> Target:
     """Return the worst of several results for one target: a failure before a pass, then the longest outage.
 
-    `unknown` ranks last, because another client may have measured what one could not.
+    An `unknown` result ranks last, because another probe pod may have measured what one pod could not. But a result
+    that was cut short outranks every pass.
     """
     order = (UNKNOWN, PASS, FAIL)
-    alarming = [target for target in results if target.verdict == FAIL or target.cut_short]  # no pass outweighs these
+    alarming = [target for target in results if target.verdict == FAIL or target.cut_short]
     return max(alarming or results, key=lambda target: (order.index(target.verdict), target.affected_s, target.failed))
 
 

@@ -43,8 +43,9 @@ from evenkeel.chaos.result import NOT_APPLICABLE, Check, Result, Target, parse_t
 def judge(history: History, policy: Profile, others: Sequence[Target] = ()) -> Conclusion:
     """Return the measurements of an experiment, and the record that decides its verdict.
 
-    The policy's limits apply to a block with probes of its own. The calls of a test are shown, and its assertions judge
-    them. `others` are the results of a plan's clients, which the plan judges.
+    The policy's outage limits apply only to a block with probes of its own. The calls that a pytest test has made are
+    shown, but the test's own assertions judge them. `others` are the results of the clients of `evenkeel prove`, which
+    are also only shown here.
     """
     shown = [*others, *_calls_of_test(history)]
     if history.probes.since == NEVER:
@@ -80,6 +81,7 @@ def judge(history: History, policy: Profile, others: Sequence[Target] = ()) -> C
 
 
 def _without_limits(history: History, policy: Profile, shown: Sequence[Target]) -> Result:
+    """Return the result of a block without probes of its own, to which no outage limit applies."""
     corroboration, checks = corroborate(history.metrics, policy.corroboration.errors, shown)
     if history.objectives:
         checks += objectives.checks(policy.objectives, history.objectives)
@@ -96,6 +98,7 @@ def _without_limits(history: History, policy: Profile, shown: Sequence[Target]) 
 
 
 def _calls_of_test(history: History) -> Iterator[Target]:
+    """Yield a result without a limit for each named call of the test's clients. Error messages are removed."""
     injected, timestamp = history.times.injected, history.clock.format_timestamp
     for client in (saved.history for saved in history.clients):
         period = outages.Period(start=client.start, end=client.end, injected=injected, format_timestamp=timestamp)
@@ -105,6 +108,7 @@ def _calls_of_test(history: History) -> Iterator[Target]:
 
 
 def _measure(history: History, policy: Profile) -> Result:
+    """Return the result of a block with its own probes: the outages, all checks, the phases and the leaders."""
     cluster, injected = history.cluster, history.times.injected
     requests, locust_checks = _locust(history, policy)
     targets = [early_eviction.allow_for(history, target) for target in (*_probes(history, policy), *requests)]
@@ -146,6 +150,7 @@ def _probes(history: History, policy: Profile) -> list[Target]:
 
 
 def _locust(history: History, policy: Profile) -> tuple[list[Target], list[Check]]:
+    """Return the results of the locustfile's requests and the check on Locust itself. Both are empty without Locust."""
     if history.locust is None:
         return [], []
     period = outages.Period(
@@ -168,11 +173,13 @@ def _writes(history: History) -> Iterator[Check]:
 
 
 def _declared_checks(history: History) -> Sequence[FaultCheck]:
+    """Return the checks that the experiment's fault declares in the catalogue."""
     fault = all_faults().get(history.experiment.fault)
-    return () if fault is None else fault.checks  # a user's own file has none that read a history
+    return () if fault is None else fault.checks  # a fault from a user's file is not in the catalogue
 
 
 def _fault_checks(history: History, policy: Profile) -> Iterator[Check]:
+    """Yield those of the fault's declared checks that are evaluated on the history: of leaders and of probes."""
     cluster, times, outside = history.cluster, history.times, history.probes.outside
     for check in _declared_checks(history):
         if isinstance(check, SingleLeader):
@@ -201,6 +208,7 @@ def _ends_of_outages(history: History, targets: Sequence[Target]) -> Iterator[St
 
 
 def _unsent_probes(history: History, result: Result) -> Iterator[str]:
+    """Yield a problem if required probes have no result, because the fault hit the node of every probe pod."""
     measured = {target.name for target in result.targets}
     missing = [target.name for target in history.probes.required if target.name not in measured]
     if missing and history.probes.outside is not None:
@@ -208,7 +216,10 @@ def _unsent_probes(history: History, result: Result) -> Iterator[str]:
 
 
 def _unrecorded(history: History, policy: Profile) -> Iterator[str]:
-    """Yield what another policy than that of the run asks for, and only a new run can show."""
+    """Yield a problem for each thing that `policy` asks for, but that the history has not recorded.
+
+    That can happen when a saved history is judged by another policy than the one of its run.
+    """
     yield from unapplied(history.client_keys, policy)
     if history.probes.since == NEVER and set(policy.objectives) - set(history.policy.objectives):
         yield "the run did not have this policy's objectives; run it again"
@@ -227,7 +238,10 @@ def _unrecorded(history: History, policy: Profile) -> Iterator[str]:
 
 
 def _unmeasured(history: History, result: Result) -> tuple[str, ...]:
-    """Return the applications that got no request with a limit. The locustfile's requests count for the first."""
+    """Return the applications that got no request with a limit.
+
+    The locustfile's requests count for the experiment's first application.
+    """
     limited = [target for target in result.targets if target.requests and target.budget_s is not None]
     reached = {result.application if target.kind == TRAFFIC_KIND else target.application for target in limited}
     return tuple(str(app) for app in history.applications if str(app) not in reached)

@@ -55,6 +55,11 @@ def describe_violation(operation: RegisterOperation) -> str:
 
 
 def _search(operations: Sequence[RegisterOperation], max_steps: int) -> RegisterOperation | None:
+    """Search depth-first for a valid order. Return None if there is one, or else the operation that blocks it.
+
+    A state of the search is the set of operations that are already in the order, as a bit mask of their indexes,
+    together with the register's value after them. Raises `SearchLimitError` after `max_steps` states.
+    """
     by_start = sorted(range(len(operations)), key=lambda index: operations[index].start)
     end_times = {index: operation.end for index, operation in enumerate(operations) if operation.done is not None}
     by_end = sorted(end_times, key=lambda index: end_times[index])
@@ -97,4 +102,5 @@ def _apply(operation: RegisterOperation, value: int | None) -> tuple[bool, int |
     if operation.kind == "write":
         return True, operation.value
     matches = value == operation.expected
-    return operation.done is None or operation.done == matches, operation.value if matches else value
+    is_consistent = operation.done is None or operation.done == matches
+    return is_consistent, operation.value if matches else value

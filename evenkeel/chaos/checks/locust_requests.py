@@ -38,14 +38,14 @@ def evaluate(
     doubted = {PASS} if problems else set()
     if (saturated := saturated_fraction(statuses)) > MAX_SATURATED_TIME_FRACTION:
         problems.append(f"Locust itself was the bottleneck {saturated:.0%} of the time: {CPU_HINT}")
-        doubted = {PASS, FAIL}  # its timeouts may be its own
+        doubted = {PASS, FAIL}  # an overloaded Locust may have caused the timeouts itself
     targets = [
         replace(target, verdict=UNKNOWN, reason=f"see the check {CHECK_NAME}") if target.verdict in doubted else target
         for target in targets
     ]
     hosts = join_truncated(recording.hosts or ["no host"])
     summary = f"{locust.file}: {locust.users} users sent {sum(map(len, named.values()))} requests to {hosts}"
-    if unmeasured := recording.unmeasured(locust.timeout_s):  # each target has that time as one without a success
+    if unmeasured := recording.unmeasured(locust.timeout_s):  # the targets count that time as having no success
         summary += f"; {path_gaps.describe(unmeasured)}"
     return targets, Check(
         name=CHECK_NAME, verdict=UNKNOWN if problems else PASS, message="; ".join([summary, *problems])

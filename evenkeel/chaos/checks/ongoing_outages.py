@@ -47,7 +47,11 @@ def exceeded(
             if target.kind in ignored:
                 continue
             kinds.add(target.kind)
-            samples = [s for s in recording.samples[target.name] if s.scheduled >= since and s.outcome.conclusive]
+            samples = [
+                sample
+                for sample in recording.samples[target.name]
+                if sample.scheduled >= since and sample.outcome.conclusive
+            ]
             measured = compute_outage(samples, target.interval_s)
             if description := describe(target.name, measured, limit_s):
                 return description

@@ -22,8 +22,8 @@ class ClientLimits(Struct, frozen=True):
     stopped: frozenset[str]  # the kinds of probe that the fault stops by design
     services: Mapping[str, Mapping[str, ServiceNames]]
     """For each application under test, such as "Deployment shop/web", its Services by NAMESPACE/NAME."""
-    must_survive: bool = False  # as a test asserts
-    max_outage_s: float | None = None  # likewise
+    must_survive: bool = False  # a test asserts that the applications survive the fault
+    max_outage_s: float | None = None  # the limit that a test asserts, which overrides the policy's
 
     def of_probe(self, policy: Profile, target: Target) -> OutageLimit:
         """Return the limit of a probe. What a test asserts applies only to the applications under test."""
@@ -35,14 +35,18 @@ class ClientLimits(Struct, frozen=True):
         return allowed_outage(policy, self.fault, ServiceClass(tier, target.kind), intended=target.kind in self.stopped)
 
     def of_traffic(self, policy: Profile, app: Application) -> OutageLimit:
-        """Return the limit of each request of the locustfile, which is that of `app` unless it has its own."""
+        """Return the limit of each request of the locustfile: the one set for that traffic, or else that of `app`."""
         override_s = policy.traffic.max_outage_s if self.max_outage_s is None else self.max_outage_s
         return self._of_application(policy, str(app), f"{app.namespace}/{app.service}", "app", override_s)
 
     def _of_application(
         self, policy: Profile, workload: str, service: str, kind: str, override_s: float | None
     ) -> OutageLimit:
-        """A request that may go through any of the workload's Services has the strictest of their limits."""
+        """Return the limit of a request to `workload` through `service`.
+
+        If `service` is not one of the workload's Services, the request may go through any of them, and gets the
+        strictest of their limits.
+        """
         by_service = self.services[workload]
         candidates = [by_service[service]] if service in by_service else list(by_service.values())
         limits = (
@@ -60,7 +64,10 @@ class ClientLimits(Struct, frozen=True):
 
 
 def with_new_limits(row: Row, names: ServiceNames | None, old: Profile, new: Profile) -> Row:
-    """Return a row of the matrix under another policy. A limit on which both agree stays as it was estimated."""
+    """Return a row of the failure matrix with the limits of the policy `new` instead of those of `old`.
+
+    A cell for which both policies give the same limit keeps the limit that it has.
+    """
 
     def class_in(policy: Profile) -> ServiceClass:
         return ServiceClass(row.tier, row.probed_as) if names is None else names.classify(policy)

@@ -29,9 +29,8 @@ from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, Target, Verdict
 from evenkeel.model.impact.outage_limit import OutageLimit
 
-ONGOING_OUTAGE_TOLERANCE_S = (
-    1.0  # when only a share of the requests fails, the last failure precedes the rollback by a moment
-)
+# When only a share of the requests fails, the last failure precedes the rollback by a moment.
+ONGOING_OUTAGE_TOLERANCE_S = 1.0
 
 
 def targets(history: History, policy: Profile, recording: Recording) -> list[Target]:
@@ -40,10 +39,13 @@ def targets(history: History, policy: Profile, recording: Recording) -> list[Tar
     Failures do not count while the reference target may have been unavailable.
     """
     since, until = history.probes.since, history.probes.until
-    samples = {name: [s for s in series if s.scheduled > since] for name, series in recording.samples.items()}
+    samples = {
+        name: [sample for sample in series if sample.scheduled > since] for name, series in recording.samples.items()
+    }
     prober_stalls = find_stalls(samples.values())
 
     def during_outages_of(*kinds: str) -> list[Interval]:
+        """Return the periods in which a target of one of these kinds may have been unavailable."""
         return [
             interval
             for other in recording.targets
@@ -58,7 +60,7 @@ def targets(history: History, policy: Profile, recording: Recording) -> list[Tar
     results = []
     for target in recording.targets:
         if target.kind == LONG_TIMEOUT:
-            continue  # the target that it repeats has the outage
+            continue  # it repeats another target with a longer timeout, and that target reports the outage
         excluded = [] if target.kind == REFERENCE else reference
         if target.service_proxy:  # while the API is out, nothing is known of the service behind it
             excluded = [*excluded, *during_outages_of("api-read", "api-write")]
@@ -77,6 +79,7 @@ def targets(history: History, policy: Profile, recording: Recording) -> list[Tar
 def _target(
     history: History, policy: Profile, target: config.Target, samples: Sequence[Sample], measured: Outage
 ) -> Target:
+    """Return the result for one probe: its outage judged against its limit, its latencies and its timeline."""
     limits, times = history.limits, history.times
     is_overridden = limits.max_outage_s is not None and target.application in limits.services
     is_share_limited = not is_overridden and "failed-percent" in policy.budgets.get(limits.fault, {})
@@ -92,9 +95,11 @@ def _target(
         evaluated,
         functional=Sent(target, samples).is_served,
         latency=Latency(
-            before=latency_quantiles(s for s in samples if s.scheduled < times.injected),
-            during=latency_quantiles(s for s in samples if times.injected <= s.scheduled < times.rollback_finished),
-            after=latency_quantiles(s for s in samples if s.scheduled >= times.rollback_finished),
+            before=latency_quantiles(sample for sample in samples if sample.scheduled < times.injected),
+            during=latency_quantiles(
+                sample for sample in samples if times.injected <= sample.scheduled < times.rollback_finished
+            ),
+            after=latency_quantiles(sample for sample in samples if sample.scheduled >= times.rollback_finished),
         ),
         timeline=timeline(conclusive(samples), times.injected),
     )

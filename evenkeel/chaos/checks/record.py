@@ -27,9 +27,9 @@ class Stop(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Influence(StrEnum):
-    """What a change by somebody else can do to an experiment. Each includes the ones above it."""
+    """How much a change by somebody else can affect an experiment. Each level includes the ones listed before it."""
 
-    DELAYS = "delays"  # the recovery of the pods, but failed requests count as usual
+    DELAYS = "delays"  # it may delay the recovery of the pods, but failed requests count as usual
     DISTURBS = "disturbs"  # it may explain any failure, but a pass counts
     INVALIDATES = "invalidates"  # the fault or its target is no longer the one that was to be tested
 
@@ -43,7 +43,7 @@ class Interference(msgspec.Struct, frozen=True):
 
 
 class SetAside(msgspec.Struct, frozen=True):
-    """Why a plan lets one of its faults blame nothing."""
+    """Why `evenkeel prove` does not count the result of one of its faults against the application."""
 
     reason: str
     is_repeated: bool  # another fault takes its place
@@ -86,5 +86,5 @@ class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):
     inner: tuple[ExperimentRecord, ...] = ()  # the blocks within this one
     weaknesses: tuple[Check, ...] = ()  # each is `fail` if confirmed, `waived` if accepted, and otherwise `unknown`
     has_explained_outages: bool = False  # the application's outages count through those weaknesses
-    has_explained_health: bool = False  # so do the pods that stayed unhealthy
+    has_explained_health: bool = False  # the pods that stayed unhealthy count through those weaknesses
     set_aside: SetAside | None = None

@@ -46,6 +46,7 @@ def checks(history: History, policy: Profile) -> list[Check]:
 
 
 def _check(history: History, policy: Profile, step: Step) -> Check:
+    """Check one recovery step against the policy's limit, allowing for an early eviction and for the rollback."""
     fault, cluster, times = history.experiment.fault, history.cluster, history.times
     since = times.injected if step.since is None else step.since
     if step.at is not None and (skipped_s := times.skipped_between(since, step.at)):
@@ -62,7 +63,10 @@ def _check(history: History, policy: Profile, step: Step) -> Check:
 
 
 def allow_for_early_end(observed: Iterable[Check]) -> list[Check]:
-    """Return the checks of an observation that was cut short. A missing step may have come later; a late one fails."""
+    """Return the checks of an observation that was cut short.
+
+    A step that was not seen becomes unknown, because it may have come later. A step that was seen too late still fails.
+    """
     early = "the experiment ended too early to wait for it"
     return [
         as_unknown(check, early) if check.verdict == FAIL and check.seconds is None else check for check in observed
@@ -96,7 +100,8 @@ def evaluate(step: Step, limit_s: float, history: PollHistory, injected: float, 
 def follows_rollback(step: Step, rollback_at: float) -> bool:
     """Return whether a step that the cluster must take unaided came after the rollback began (monotonic clock).
 
-    A limit may be longer than its fault lasts. Pods that come back with their node were not replaced.
+    A step's limit may be longer than the fault lasts, so the rollback can help it pass. For example, pods that come
+    back with their node have not been replaced.
     """
     unaided = step.timed and step.name in ("replacement-ready", "takeover")
     return unaided and step.at is not None and step.at > rollback_at
@@ -105,6 +110,10 @@ def follows_rollback(step: Step, rollback_at: float) -> bool:
 def _evaluate_observed(
     at: float, seconds: float, limit: float | None, history: PollHistory, until: float
 ) -> tuple[Verdict, str]:
+    """Return the verdict and the end of the message for a step that was seen at the time `at`, after `seconds`.
+
+    A late step is unknown if the polls had a gap before it, in which the step may have happened in time.
+    """
     if limit is None:
         return PASS, ""
     message = f" ± {RESOLUTION_S:g}, limit {limit:g} s"
@@ -121,6 +130,7 @@ def _evaluate_observed(
 def _evaluate_missing(
     step: Step, limit: float | None, history: PollHistory, injected: float, until: float
 ) -> tuple[Verdict, str]:
+    """Return the verdict and the message for a step that was never seen. It is unknown if polls may have missed it."""
     last = history.last_success(until)
     if last is None:
         gap = f"{history.kind} could never be read{history.last_error_suffix(until)}"

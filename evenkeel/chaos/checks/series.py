@@ -34,7 +34,11 @@ MAX_BUCKETS = 15_000  # about an hour of outages and disruptions
 
 
 class Series(Struct):
-    """The outages and gaps of one target. Its timeline is kept only around them, and during `of_interest`."""
+    """The outages and measurement gaps of one probe over a long observation.
+
+    Samples are collected in a slice, which is reduced to outage windows and then discarded. The timeline is kept only
+    for the slices that have an outage or overlap one of the periods `of_interest`.
+    """
 
     target: Target
     zero: float  # on the monotonic clock, when the target was healthy
@@ -43,11 +47,11 @@ class Series(Struct):
     windows: list[Window] = []
     holes: list[MeasurementGap] = []
     buckets: list[Bucket] = []
-    dropped: int = 0  # windows and gaps
+    dropped: int = 0  # how many windows and gaps were dropped to stay within `MAX_WINDOWS`
     timeline_until: float = inf  # when the timeline was full
     still_failing: bool = False
     _since: float = -inf  # the end of the last slice
-    _early: dict[int, Sample] = {}  # those that finished before an earlier one
+    _early: dict[int, Sample] = {}  # by sequence number, samples that finished before an earlier one
     _next: int = 0
     _slice: list[Sample] = []
 
@@ -78,6 +82,7 @@ class Series(Struct):
         return all(sample.ok for sample in self._slice[-SUCCESS_THRESHOLD:])
 
     def _reduce(self, until: float | None) -> None:
+        """Turn the current slice into outage windows, gaps and timeline buckets, and start a new slice."""
         samples, self._slice = self._slice, []
         interval_s = self.target.interval_s
         stalls = find_stalls([samples])
@@ -107,6 +112,7 @@ class Series(Struct):
         self.buckets += buckets
 
     def _longest(self, intervals: list[IntervalT]) -> list[IntervalT]:
+        """Return the intervals. If there are over `MAX_WINDOWS`, keep only the last one and the longest others."""
         if len(intervals) <= MAX_WINDOWS:
             return intervals
         kept = sorted(intervals[:-1], key=lambda interval: -interval.length)[: MAX_WINDOWS // 2]
@@ -114,13 +120,18 @@ class Series(Struct):
         return [*sorted(kept, key=lambda interval: interval.start), intervals[-1]]
 
     def timeline(self, period: Interval, zero: float, without: Sequence[Interval] = ()) -> list[Bucket]:
-        """Return the buckets of `period` with their time since `zero`, except those that touch one of `without`."""
+        """Return the buckets of `period`, with their times counted from `zero`.
+
+        A bucket with failures is left out if it overlaps one of the intervals in `without`.
+        """
         first, last = (
             bisect_left(self.buckets, moment - self.zero, key=lambda bucket: bucket.t_s)
             for moment in (period.start - BUCKET_S, period.end)
         )
         without = [
-            each for each in without if each.start < period.end + BUCKET_S and period.start - BUCKET_S < each.end
+            interval
+            for interval in without
+            if interval.start < period.end + BUCKET_S and period.start - BUCKET_S < interval.end
         ]
         timed = ((self.zero + bucket.t_s, bucket) for bucket in self.buckets[first:last])
         return [
@@ -135,7 +146,10 @@ class Series(Struct):
         holes = [hole for hole in self.holes if hole.start < period.end and period.start < hole.end]
         margin_s = SUCCESS_THRESHOLD * interval_s  # fewer successes between two gaps do not end an outage
         unseen = merge_intervals(Interval(hole.start - interval_s, hole.end + margin_s) for hole in holes)
-        bounds = [*(each.length - margin_s for each in unseen), *(each.duration + each.error_bar for each in windows)]
+        bounds = [
+            *(gap.length - margin_s for gap in unseen),
+            *(window.duration + window.error_bar for window in windows),
+        ]
         failed = sum(window.failed for window in windows)
         return Outage(
             requests=max(requests, failed),
@@ -148,6 +162,7 @@ class Series(Struct):
 
 
 def _joined(first: Window, second: Window) -> Window:
+    """Return one outage window made of two that the end of a slice has separated."""
     return Window(
         first.start,
         second.end,

@@ -52,9 +52,9 @@ def evaluate(
     ):
         states = list(group)
         for index, (old, new) in enumerate(pairwise(states)):
-            if (counted := missed_transitions(old, new)) > (
-                old.holder == new.holder
-            ):  # it may have released and reacquired it
+            counted = missed_transitions(old, new)
+            tolerated = 1 if old.holder == new.holder else 0  # the holder may have released and reacquired the Lease
+            if counted > tolerated:
                 apart = f"between two reads {new.at - old.at:.1f} s apart"
                 uncertainties.append(f"{name}: {counted} more change(s) of leader than were seen {apart}")
             if old.holder == new.holder:
@@ -80,11 +80,12 @@ def evaluate(
                 f"{name}: {new.holder} took over {gap:.2f} s after {old.holder} had renewed its Lease "
                 f"for {old.duration_s} s"
             )
+            # The seconds by which the takeover preceded the expiry, with the renewal truncated to its second.
             early = old.duration_s - CLOCK_SKEW_TOLERANCE_S - (gap + renewed.microsecond / 1e6)
-            if early > 0:
-                violations.append(message) if new.complete else uncertainties.append(
-                    f"{message}, unless {old.holder} had released it"
-                )
+            if early > 0 and new.complete:
+                violations.append(message)
+            elif early > 0:
+                uncertainties.append(f"{message}, unless {old.holder} had released it")
             elif not new.complete and early + max(0.0, new.at - old.at - MAX_POLL_INTERVAL_S) > 0:
                 uncertainties.append(
                     f"{message}, and it may have been renewed in the {new.at - old.at:.1f} s between two reads"

@@ -18,8 +18,10 @@ from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, ou
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, CpuUsage
 
 SHARED_MACHINE_CHECK = "shared-machine"
-MIN_OTHER_CPU_FRACTION = 0.05  # above the overhead. Beside a busy lab, two busy processes get as little as 12 % in all
-MAX_CPU_WAIT = 0.9  # three rollouts at once on two cores reach 0.8
+# The share of the CPUs that other work must use beyond the usual overhead. It is low, because two busy processes beside
+# a busy lab get as little as 12% together.
+MIN_OTHER_CPU_FRACTION = 0.05
+MAX_CPU_WAIT = 0.9  # a machine is overloaded above this; three rollouts at once on two cores reach 0.8
 MIN_CPU_WAIT_FRACTION = 0.3
 MIN_CPU_READING_INTERVAL_S = 2.0  # the kernel's counters are too coarse for less
 SPORADIC_TIMEOUT_FRACTION = 0.25  # of the requests, which can time out for as long as the machine is starved
@@ -78,9 +80,10 @@ def cpu_wait_since(readings: Sequence[CpuUsage | None], moment: float) -> float:
 def cpu_wait_of_fault(
     readings: Sequence[CpuUsage | None], injected: float, targets: Sequence[Target], clock: Clock
 ) -> float:
-    """Return `cpu_wait_since` the injection or, if that is more, since the first outage that was over its limit.
+    """Return the higher of two values of `cpu_wait_since`: from the injection, and from the first too long outage.
 
-    A node that boots after a calm fault can overload the machine. That explains only what begins to fail then.
+    A node that boots at the end of a calm fault can overload the machine. The average since the injection would hide
+    that overload, although it explains an outage that begins at that time.
     """
     starts = []
     for target in (target for target in targets if target.verdict == FAIL):
@@ -90,6 +93,7 @@ def cpu_wait_of_fault(
 
 
 def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:
+    """Return the contention between two readings, or None if they are too close or the counters were reset."""
     elapsed_s = after.sampled_at - before.sampled_at
     if elapsed_s < MIN_CPU_READING_INTERVAL_S or after.waited_s < before.waited_s:
         return None
@@ -118,6 +122,7 @@ def account_for(result: Result, measured: Contention) -> None:
 
 
 def _target(target: Target, measured: Contention) -> Target:
+    """Return the target's result, changed from a failure to unknown if the contention can explain its outage."""
     if target.verdict != FAIL or target.budget_s is None:
         return target
     congested = _is_congested(target)
@@ -142,6 +147,7 @@ def _is_congested(target: Target) -> bool:
 
 
 def _check(check: Check, measured: Contention) -> Check:
+    """Return a timed check, changed from a failure to unknown if the contention can explain the delay."""
     if check.verdict != FAIL or check.seconds is None or check.budget_s is None:
         return check
     return replace(check, verdict=UNKNOWN) if measured.explains_delay(check.seconds, check.budget_s) else check

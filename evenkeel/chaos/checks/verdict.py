@@ -18,9 +18,12 @@ _ENDED = Decision(PASS, "the fault was proven and has ended")
 def decide(record: ExperimentRecord) -> Decision:
     """Return the experiment's verdict, which depends on nothing but `record`.
 
-    The first rule that applies to the measurements decides. A stopped experiment never passes, and new findings of the
-    audit fail one that would have passed. The application is not blamed for what somebody else's change may explain.
-    Inner blocks, a test's assertions and a plan's weaknesses can only make the verdict worse.
+    The measurements are judged by these rules, of which the first that applies decides: the fault was not run, it was
+    not proven, something failed, something is uncertain, or everything passed.
+
+    An experiment that a stop condition has ended never passes. New findings of the audits fail an experiment that would
+    otherwise pass. The application is not blamed for what somebody else's change may explain. Inner blocks, a test's
+    assertions and a plan's weaknesses can only make the verdict worse.
     """
     decision = _worst(_of_block(record), [decide(inner) for inner in record.inner])
     if record.set_aside is not None:
@@ -31,6 +34,7 @@ def decide(record: ExperimentRecord) -> Decision:
 
 
 def _worst(own: Decision, others: Sequence[Decision]) -> Decision:
+    """Return `own`, unless one of `others` has a worse verdict. In that case, that decision's reason comes first."""
     objections = [other for other in others if other.verdict != PASS]
     verdict = merge(decision.verdict for decision in (own, *objections))
     if verdict == own.verdict:
@@ -40,6 +44,10 @@ def _worst(own: Decision, others: Sequence[Decision]) -> Decision:
 
 
 def _asserted(assertions: Assertions, changes: str) -> Decision:
+    """Return the decision for a block that has passed, given the outcome of the test that used it.
+
+    `changes` describes what others have changed meanwhile, which excuses a failed test.
+    """
     test = assertions.outcome
     if test.verdict == FAIL and changes:
         return excused(changes, test.reason)
@@ -51,6 +59,7 @@ def _asserted(assertions: Assertions, changes: str) -> Decision:
 
 
 def _of_block(record: ExperimentRecord) -> Decision:
+    """Return the decision for one block by itself. It is unknown if changes by others may explain the result."""
     decision = _undisturbed(record)
     changes = interference(record)
     is_invalid = any(change.influence is Influence.INVALIDATES for change in record.interference)
@@ -66,8 +75,14 @@ def excused(changes: str, observed: str = "") -> Decision:
 
 
 def interference(record: ExperimentRecord) -> str:
-    """Describe the changes by others that may explain a failure, or return an empty string."""
-    if not record.interference or any(c.name in INTEGRITY_CHECKS and c.verdict == FAIL for c in record.checks):
+    """Describe the changes by others that may explain a failure, or return an empty string.
+
+    No change excuses a failed integrity check. Changes that only delay pods excuse neither an outage nor a stop, and
+    don't matter to an experiment that passes anyway.
+    """
+    if not record.interference or any(
+        check.name in INTEGRITY_CHECKS and check.verdict == FAIL for check in record.checks
+    ):
         return ""
     only_delays = all(change.influence is Influence.DELAYS for change in record.interference)
     has_outage = any(target.verdict == FAIL for target in record.targets) or record.stop is not None
@@ -82,6 +97,7 @@ def describe_changes(record: ExperimentRecord) -> str:
 
 
 def _undisturbed(record: ExperimentRecord) -> Decision:
+    """Return the decision that the block would have if nobody else had changed anything."""
     decision = _not_run(record) or _unproven(record) or _failed(record) or _uncertain(record) or _passed(record)
     if record.starvation and decision.verdict == UNKNOWN:
         decision = Decision(UNKNOWN, f"{record.starvation}; {decision.reason}")
@@ -104,6 +120,7 @@ def stop_check(stop: Stop) -> Check:
 
 
 def _not_run(record: ExperimentRecord) -> Decision | None:
+    """Return the decision if the fault was not applicable, was refused or was never injected, or else None."""
     if record.not_applicable:
         return Decision(NOT_APPLICABLE, record.not_applicable)
     if record.refusals:
@@ -114,7 +131,10 @@ def _not_run(record: ExperimentRecord) -> Decision | None:
 
 
 def _unproven(record: ExperimentRecord) -> Decision | None:
-    """Without proof of the fault, neither an outage nor its absence can be attributed to it."""
+    """Return an unknown decision if the fault is not proven to have happened, or else None.
+
+    Without proof of the fault, neither an outage nor its absence can be attributed to it.
+    """
     if record.proven:
         return None
     unproven = "is not proven to have happened" if record.stop is None else "was stopped before it was verified"
@@ -123,10 +143,12 @@ def _unproven(record: ExperimentRecord) -> Decision | None:
 
 
 def _failed(record: ExperimentRecord) -> Decision | None:
-    """A target or a check failed, or the cluster stayed unhealthy although somebody was watching.
+    """Return a failure if a target or a check failed, or the cluster did not become healthy. Otherwise return None.
 
-    If weaknesses explain all of that, they decide, so that it is confirmed first and can be waived.
+    If the weaknesses of `evenkeel prove` explain all of the failures, the block itself passes. The weaknesses then
+    decide the verdict, so that a failure is confirmed first and can be waived.
     """
+    # `failures` maps the message of each failure to whether a weakness explains it.
     late = [target for target in record.targets if target.verdict == FAIL]
     failures = {explain(target): record.has_explained_outages and target.kind == "app" for target in late}
     failures |= dict.fromkeys(_checks_with(FAIL, record), False)
@@ -138,7 +160,7 @@ def _failed(record: ExperimentRecord) -> Decision | None:
 
 
 def _uncertain(record: ExperimentRecord) -> Decision | None:
-    """Something that counts was not measured, or nothing had a limit to meet."""
+    """Return an unknown decision if something that counts was not measured, or nothing had a limit. Else None."""
     doubts = [*record.problems, *_checks_with(UNKNOWN, record)]
     doubts += [
         f"{target.name}: {target.reason}"
@@ -157,6 +179,7 @@ def _uncertain(record: ExperimentRecord) -> Decision | None:
 
 
 def _passed(record: ExperimentRecord) -> Decision:
+    """Return a pass, whose reason describes the worst outage among the targets with a limit, if there are any."""
     if record.dependencies:
         return Decision(PASS, "no caller hangs, and each recovers by itself")
     limited = _limited_targets(record)
@@ -170,7 +193,7 @@ def _passed(record: ExperimentRecord) -> Decision:
 
 
 def _stopped(measured: Decision, stop: Check) -> Decision:
-    """A stopped experiment has the verdict of its stop condition, unless it has failed anyway."""
+    """Return the decision for a stopped experiment: that of its stop condition, unless it has failed anyway."""
     reason = stop.message if measured.verdict == PASS else f"{stop.message}; {measured.reason}"
     return Decision(merge([measured.verdict, stop.verdict]), reason)
 

@@ -1,4 +1,4 @@
-"""What a client has experienced. Times are seconds on the monotonic clock."""
+"""The calls that a client has made, with their outcomes. Times are seconds on the monotonic clock."""
 
 from __future__ import annotations
 
@@ -64,12 +64,12 @@ class CallHistory(Struct, frozen=True):
         return [(began, ended) for began, ended in self.unmeasured if ended >= start and began <= end]
 
     def is_complete(self, until: float) -> bool:
-        """Return whether every call that began before that time has an outcome."""
+        """Return whether the history reaches the time `until`, and every call that began before then has an outcome."""
         return self.end >= until and all(start >= until for start in self.in_flight)
 
 
 def without_message(error: str) -> str:
-    """Return the type of an error. Its message may quote a header or a body."""
+    """Return only the type of an error, without its message, which may quote a secret header or body."""
     return error.partition(": ")[0]
 
 

@@ -22,7 +22,10 @@ DRAIN_TAINTS = frozenset({"karpenter.sh/disrupted", "karpenter.sh/disruption", "
 
 
 class Seen(NamedTuple):
-    """When a change happened: after `since`, and not after `at`. They differ if it was found by listing."""
+    """The period in which a change happened: after `since`, and no later than `at`.
+
+    Both are equal for a change that a watch has reported. They differ if the change was found by comparing two lists.
+    """
 
     since: float
     at: float
@@ -124,7 +127,7 @@ class ClusterHistory:
             self.update_node(node, seen)
 
     def update_node(self, node: Node, seen: Seen) -> None:
-        """Record a node's state. One that joins the cluster is not Ready at first, which is no failure."""
+        """Record a node's state. A node that joins the cluster is not Ready at first, which is no failure."""
         cordoned = node.spec.unschedulable or any(taint.key in DRAIN_TAINTS for taint in node.spec.taints or ())
         before = self.nodes.get(node.name)
         if before == (cordoned, node.ready) or (before is None and not node.ready):
@@ -146,6 +149,7 @@ class ClusterHistory:
             del self._open_episodes[name]
 
     def _episode(self, node: str, seen: Seen, *, planned: bool, down: bool) -> NodeEpisode:
+        """Return the node's open episode after recording a change in it. An episode is opened if there is none."""
         if node not in self._open_episodes:
             self._open_episodes[node] = NodeEpisode(node, seen, planned, seen.at)
             self.episodes.append(self._open_episodes[node])
@@ -213,6 +217,11 @@ class ClusterHistory:
                     loss.replaced = min(loss.replaced, seen.at)
 
     def _change(self, uid: str, before: _PodState | None, pod: _PodState, seen: Seen) -> None:
+        """Store the new state of a pod, and update the losses of its Services. `before` is None for a new pod.
+
+        A pod that stops being Ready starts a loss. A pod that becomes Ready ends its own loss if it has one, or else
+        the oldest open loss. It ends all open losses if no other pod of the Service is still starting.
+        """
         if pod == before:
             return
         self._pods[uid] = pod
@@ -227,19 +236,23 @@ class ClusterHistory:
                 if loss.uid == uid and loss.replaced == inf:
                     loss.deleted, loss.evicted = pod.terminating, pod.evicted
                 elif before is None and loss.owner == pod.owner and loss.replaced in (inf, loss.gone):
+                    # The workload has created a pod after all, so the loss lasts until a replacement is Ready.
                     loss.replaced = inf
                     loss.superseded |= loss.revision != pod.revision
             if pod.ready and not was_ready:
                 waiting = sorted((loss for loss in losses if loss.replaced == inf), key=lambda loss: loss.uid != uid)
-                for loss in waiting[:1] if self._is_starting(service) else waiting:
+                replaced = waiting[:1] if self._is_starting(service) else waiting
+                for loss in replaced:
                     loss.replaced = seen.at
 
     @staticmethod
     def _may_change(loss: PodLoss, seen: Seen) -> bool:
+        """Return whether a loss is still open, or ended so recently that a replacement may yet be created."""
         ended = max(loss.replaced, loss.gone) if loss.deleted else loss.replaced
         return seen.since <= ended + RECREATION_S
 
     def _add_loss(self, service: str, uid: str, pod: _PodState, seen: Seen) -> None:
+        """Record that a Ready pod of a Service has stopped being Ready."""
         others = [other for other in self._pods.values() if service in other.services and not other.terminating]
         siblings = [other for other in others if other.owner == pod.owner]
         loss = PodLoss(
@@ -260,6 +273,7 @@ class ClusterHistory:
         self._recent.append(loss)
 
     def _is_starting(self, service: str) -> bool:
+        """Return whether the Service has a pod that is expected to become Ready, and is not Ready yet."""
         return any(
             service in pod.services and pod.expected and not pod.ready and not pod.terminating
             for pod in self._pods.values()

@@ -54,6 +54,8 @@ class _Versioned(msgspec.Struct):
 
 @dataclass
 class _Collection(Generic[T]):
+    """One kind of object that is listed and watched, with the callbacks that pass its changes to the history."""
+
     name: str
     path: str
     kind: type[T]
@@ -84,16 +86,15 @@ class Follower:
         self._rest = rest
         self._stopped = threading.Event()
         self._gaps: deque[ReadGap] = deque(maxlen=MAX_RECORDS)
-        self._nodes = [
-            _Collection(
-                "nodes",
-                NODES_PATH,
-                Node,
-                history.set_nodes,
-                history.update_node,
-                lambda node, seen: history.remove_node(node.name, seen),
-            )
-        ][: int(nodes)]
+        all_nodes = _Collection(
+            "nodes",
+            NODES_PATH,
+            Node,
+            history.set_nodes,
+            history.update_node,
+            lambda node, seen: history.remove_node(node.name, seen),
+        )
+        self._nodes = [all_nodes] if nodes else []
         self._pods = [
             _Collection(
                 f"the pods of {namespace}",
@@ -116,12 +117,13 @@ class Follower:
     @property
     def is_current(self) -> bool:
         """Whether the latest request for each part of the cluster has succeeded."""
-        return not any(each.problem for each in self._nodes) and not any(each.problem for each in self._pods)
+        return not any(nodes.problem for nodes in self._nodes) and not any(pods.problem for pods in self._pods)
 
     def is_settled(self, since: float, ignoring: Iterable[str] = ()) -> bool:
-        """Return whether no pod has changed lately or `since` then, and none is starting or terminating.
+        """Return whether the pods have settled: none is starting or terminating, and none has changed lately.
 
-        The pods of the Services or workloads in `ignoring` may be stuck in either state.
+        `SETTLE_S` seconds must have passed since both the last change and the monotonic time `since`. The pods of the
+        Services or workloads in `ignoring` may be stuck while starting or terminating.
         """
         with self.lock:
             is_quiet = time.monotonic() > max(since, self.history.pods_changed) + SETTLE_S
@@ -142,6 +144,7 @@ class Follower:
         threading.Thread(target=self._follow, args=(collection,), daemon=True).start()
 
     def _follow(self, collection: _Collection[T]) -> None:
+        """Watch a collection until `stop`, and list it again after any error. Poll it if the account may not watch."""
         may_watch = True
         while not self._stopped.is_set():
             watching = may_watch and bool(collection.version)
@@ -163,6 +166,7 @@ class Follower:
                 self._stopped.wait(RETRY_S)
 
     def _list(self, collection: _Collection[T]) -> None:
+        """List all objects of a collection, and pass the list to the history, which records the differences."""
         requested = collection.listing_since = time.monotonic()
         kind = ObjectList[collection.kind]  # type: ignore[name-defined]
         listed = self._rest.get(collection.path, kind, timeout_s=LIST_TIMEOUT_S)
@@ -175,6 +179,7 @@ class Follower:
                 collection.fastest_list_s = min(collection.fastest_list_s, time.monotonic() - requested)
 
     def _watch(self, collection: _Collection[T]) -> None:
+        """Pass the events of one watch request to the history, until the request ends or its version has expired."""
         query: dict[str, str | int] = {
             "watch": "1",
             "resourceVersion": collection.version,
@@ -189,12 +194,14 @@ class Follower:
                     return
                 if event.type != "BOOKMARK":
                     changed = msgspec.json.decode(event.object, type=collection.kind)
-                    (collection.remove if event.type == "DELETED" else collection.update)(changed, Seen(now, now))
+                    record = collection.remove if event.type == "DELETED" else collection.update
+                    record(changed, Seen(now, now))
                 collection.version = msgspec.json.decode(event.object, type=_Versioned).metadata.resource_version
                 collection.known_at = now
         collection.known_at = time.monotonic()
 
     def _close_gap(self, collection: _Collection[T]) -> None:
+        """Record a gap if the collection could not be read until now, and clear its error."""
         if problem := collection.problem:
             reason = f"{collection.name} could not be read ({problem})"
             self._gaps.append(ReadGap(collection.known_at, time.monotonic() - collection.known_at, reason))

@@ -24,7 +24,7 @@ class Election(msgspec.Struct, frozen=True, kw_only=True):
     acquired: str
     renewed: str
     version: int = 0
-    intermediate: bool = False
+    intermediate: bool = False  # no poll saw this version; it was fetched from the Lease's history
     complete: bool = True  # whether all versions since the previous poll are known
 
 
@@ -74,6 +74,11 @@ class ElectionPoller:
         return elections
 
     def _since_last(self, current: Election, last: Election | None) -> list[Election]:
+        """Return the states of a Lease after `last`, ending with `current`. Raises `RestError`.
+
+        The versions in between are fetched only after a takeover or a missed transition. If that fails permanently or
+        too often, only `current` is returned, marked as not complete.
+        """
         if last is None:
             return [current]
         if current.version < last.version:

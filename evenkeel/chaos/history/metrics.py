@@ -66,7 +66,7 @@ class ReadyPods(msgspec.Struct, frozen=True, kw_only=True):
     """What Prometheus has on the Ready pods of one workload. Without `series`, it has nothing."""
 
     app: Application
-    replicas: int  # that it should have after the fault, according to the API
+    replicas: int  # the desired number after the fault, according to the API
     query: str
     series: Sequence[Series]
     counts_probes: bool  # the series count successful readiness probes, instead of pods
@@ -95,7 +95,7 @@ class Metrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
 
 
 class NoMetrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
-    """Why Prometheus has not been of use."""
+    """The reason why there are no usable metrics from Prometheus."""
 
     source: str
     reason: str

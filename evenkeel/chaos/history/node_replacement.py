@@ -42,6 +42,7 @@ def _same_machine(node: Node, other: Node) -> bool:
 
 
 def _boot(node: Node) -> tuple[str, str]:
+    """Return a value that changes when the Node object is recreated or its machine reboots."""
     return node.metadata.uid, node.status.node_info.boot_id
 
 
@@ -50,6 +51,7 @@ def _taints(node: Node) -> set[tuple[str, str]]:
 
 
 def _can_replace(new: Node, old: Node) -> bool:
+    """Return whether `new` is in service, in the same pool as `old`, and has no taint that `old` lacked."""
     in_service = new.ready and not new.spec.unschedulable and not new.metadata.deletion_timestamp
     return in_service and same_pool(new, old) and _taints(new) <= _taints(old)
 

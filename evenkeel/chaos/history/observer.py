@@ -140,6 +140,7 @@ class Observer:
             thread.join(POLL_TIMEOUT_S * 3)
 
     def _poll_loop(self, poller: Poller) -> None:
+        """Call a poller until `stop`. Record each success or failure, and each change since the last successful poll."""
         history = self._histories[poller.name]
         previous: dict[str, Any] = {}
         while not self._stop.is_set():
@@ -170,7 +171,11 @@ class Observer:
         static = CachedList(rest, resource_path("pods", "kube-system"), Pod, {"labelSelector": "tier=control-plane"})
         of_cluster = [
             Poller(LEASES, self._leases, LIGHT_POLL_S if light else 0.2),
-            Poller(NODES, lambda: {f"node/{n.name}": "Ready" if n.ready else "not Ready" for n in nodes.read()}, 0.5),
+            Poller(
+                NODES,
+                lambda: {f"node/{node.name}": "Ready" if node.ready else "not Ready" for node in nodes.read()},
+                0.5,
+            ),
             Poller(STATIC_PODS, lambda: _static_pods(static.read()), LIGHT_POLL_S if light else 1.0),
         ]
         pollers = [] if context.cluster.confined_to else of_cluster
@@ -186,7 +191,11 @@ class Observer:
     def _leases(self) -> Mapping[str, Any]:
         elections = self._elections.poll()
         self.elections += elections
-        return {f"lease/{e.name}": (e.holder, e.transitions) for e in elections if not e.intermediate}
+        return {
+            f"lease/{election.name}": (election.holder, election.transitions)
+            for election in elections
+            if not election.intermediate
+        }
 
 
 def _endpoints(slices: Iterable[EndpointSlice]) -> Mapping[str, Any]:
@@ -202,7 +211,7 @@ def _static_pods(pods: Iterable[Pod]) -> Mapping[str, Any]:
 
 def pod_states(pods: Iterable[Pod]) -> frozenset[AppPod]:
     """Return the states of `pods` in a form that can be compared between polls."""
-    return frozenset(AppPod(p.metadata.uid, p.name, p.spec.node_name, p.ready, p.restarts) for p in pods)
+    return frozenset(AppPod(pod.metadata.uid, pod.name, pod.spec.node_name, pod.ready, pod.restarts) for pod in pods)
 
 
 def pod_poller(context: ExperimentContext, namespace: str, selector: str) -> Poller:

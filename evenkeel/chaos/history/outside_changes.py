@@ -37,7 +37,7 @@ class Scaling(Enum):
 
 
 class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
-    """A field that somebody else has changed. It has no values but those of replicas, since any may be a secret."""
+    """A field that somebody else has changed. Only replica counts are kept, because other values may be secret."""
 
     subject: str  # "Deployment shop/web"
     field: Field
@@ -70,9 +70,10 @@ class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_writing: bool) -> list[OutsideChange]:
-    """Return what others have changed within the `watched` fields, from one reading of an object to the next.
+    """Return what others have changed within the `watched` fields, between two readings of an object.
 
-    If Evenkeel `was_writing` in between, a change that no field manager accounts for is its own.
+    The author of a change comes from the object's `managedFields`. `was_writing` says that Evenkeel injected or rolled
+    back a fault between the readings. A change that no field manager accounts for then counts as Evenkeel's own.
     """
     managed = field_managers.entries(new)
     earlier = {_write(entry) for entry in field_managers.entries(old)}
@@ -89,11 +90,14 @@ def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_wri
     for field in dict.fromkeys([*differing, *reverted]):
         values = value_at(old, field), value_at(new, field)
         # The times have whole seconds, so a second write may not show in them.
-        managers = field_managers.owners(written, field) & (owners := field_managers.owners(managed, field))
+        owners = field_managers.owners(managed, field)
+        managers = field_managers.owners(written, field) & owners
         if not managers and not isinstance(values[1], list | None):
             managers = owners
         is_scaled_to_zero = field == REPLICAS and values[1] == 0 and bool(managed)  # /scale records no manager then
-        if managers - own or (not managers and field in differing and (is_scaled_to_zero or not was_writing)):
+        has_other_manager = bool(managers - own)
+        has_unknown_author = not managers and field in differing and (is_scaled_to_zero or not was_writing)
+        if has_other_manager or has_unknown_author:
             is_scaled = field == REPLICAS and field in differing and None not in values
             changes.append(
                 OutsideChange(
@@ -108,6 +112,7 @@ def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_wri
 
 
 def _write(entry: field_managers.Entry) -> tuple[Any, ...]:
+    """Return what identifies one write in `managedFields`: its manager, operation, subresource and time."""
     return tuple(map(entry.get, ("manager", "operation", "subresource", "time")))
 
 
@@ -154,7 +159,7 @@ class ChangeWatcher:
             self.read()
 
     def read(self) -> None:
-        """Read the objects now. What a failed request misses shows in the next reading."""
+        """Read the objects now. A change that a failed request misses is found by the next reading."""
         with self._lock:
             for path in self._watched:
                 try:
@@ -165,7 +170,7 @@ class ChangeWatcher:
                         return  # the others would time out too
 
     def stop(self) -> None:
-        """Read the objects for the last time."""
+        """Read the objects for the last time, and stop watching them."""
         self._stopped.set()
         with self._lock:
             self.read()
@@ -176,6 +181,7 @@ class ChangeWatcher:
             self.read()
 
     def _read(self, path: str) -> None:
+        """Read one object, and record what others have changed in it since the previous reading."""
         began = time.monotonic()
         new = self._rest.find(path, Manifest, timeout_s=POLL_TIMEOUT_S)
         after, old = self._latest.pop(path, (began, {}))

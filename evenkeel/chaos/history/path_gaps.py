@@ -1,4 +1,7 @@
-"""Sets aside the calls that tell nothing about an application, because the path to its address was slow or broken."""
+"""Sets aside the calls that tell nothing about an application, because the path to its address was slow or broken.
+
+The path is the relay that carries connections from a local address to a Service in the cluster.
+"""
 
 from __future__ import annotations
 
@@ -15,10 +18,10 @@ Period = tuple[float, float]
 
 
 class PathGaps(Struct, frozen=True):
-    """When the path did not work. The periods of each field are in order, and do not overlap."""
+    """The periods in which the path did not work. The periods of each field are in order, and do not overlap."""
 
     delays: Sequence[Period] = ()
-    cuts: Sequence[Period] = ()  # it ended connections
+    cuts: Sequence[Period] = ()  # the path ended connections
     unseen_failures: Sequence[Period] = ()  # connections failed in a way that may look like a success
 
     def hides(self, call: Call) -> bool:
@@ -36,10 +39,11 @@ class PathGaps(Struct, frozen=True):
         return bool(self.cuts) and self.cuts[-1][1] >= moment
 
     def split(self, calls: Iterable[AnyCall]) -> tuple[list[AnyCall], list[Period]]:
-        """Return the measured calls, and a period for each series of the others. `calls` are ordered by their start.
+        """Return the calls that count, and a period (start, end) for each run of consecutive calls that don't.
 
-        After a cut, failures count again only once a call of the same name has succeeded, because a client may never
-        reconnect. The same holds if the end of an outage was hidden, or else two outages would seem to be one.
+        `calls` must be ordered by their start. After a cut, failures count again only once a call of the same name has
+        succeeded, because the client may never reconnect. The same holds if the path hid the success that ended an
+        outage. Otherwise two outages would seem to be one.
         """
         if not (self.delays or self.cuts or self.unseen_failures):
             return list(calls), []
@@ -77,5 +81,6 @@ def add_period(periods: list[Period], start: float, end: float) -> None:
 
 
 def _during(periods: Sequence[Period], call: Call) -> Sequence[Period]:
+    """Return those of the sorted `periods` that overlap a call."""
     first = bisect_left(periods, call.start, key=lambda period: period[1])
     return periods[first : bisect_left(periods, call.end, key=lambda period: period[0])]

@@ -58,20 +58,22 @@ class PodLives(ClusterHistory):
         super().remove_pod(uid, seen)
 
     def _update(self, life: PodLife, pod: Pod, at: float) -> None:
+        """Add to `life` what has changed in the pod by the time `at`: its deletion, exit, readiness or restarts."""
         containers = pod.status.container_statuses or ()
         if pod.metadata.deletion_timestamp:
             life.deleted = min(life.deleted, at)
-            if all(each.state.terminated for each in containers):
+            if all(status.state.terminated for status in containers):
                 life.exited = min(life.exited, at)
             return
         if pod.ready != life.is_ready:
-            (life.ready if pod.ready else life.unready).append(at)
+            transitions = life.ready if pod.ready else life.unready
+            transitions.append(at)
         statuses = [*containers, *(pod.status.init_container_statuses or ())]
-        restarts = sum(each.restart_count for each in statuses)
+        restarts = sum(status.restart_count for status in statuses)
         if restarts > self._restarts.get(life.uid, 0):
             life.restarts.append(at)
             life.exit_code = max(
-                (last.exit_code for each in statuses if (last := each.last_state.terminated)), default=0
+                (last.exit_code for status in statuses if (last := status.last_state.terminated)), default=0
             )
         self._restarts[life.uid] = restarts
 

@@ -28,7 +28,8 @@ def logs(rest: Rest, pod: Pod, period: Mapping[str, str | int]) -> Iterator[tupl
     path = resource_path("pods", pod.namespace, pod.name, "log")
     restarted = {status.name for status in pod.status.container_statuses or () if status.restart_count}
     for container in pod.spec.containers or ():
-        for previous in (True, False) if container.name in restarted else (False,):
+        previous_options = [True, False] if container.name in restarted else [False]
+        for previous in previous_options:
             query: dict[str, str | int] = {
                 "container": container.name,
                 "previous": str(previous).lower(),

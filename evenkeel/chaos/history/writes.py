@@ -37,7 +37,7 @@ class DataWrites(Struct, frozen=True, kw_only=True):
 
     address: str  # without credentials
     advice: str  # how to configure the system so that it keeps its writes
-    writers: Sequence[Sequence[Call]]  # they take the numbers from 0 on in turn
+    writers: Sequence[Sequence[Call]]  # the calls of each writer; writers take turns at the numbers 0, 1, 2, ...
     refused: Sequence[int]  # rejected or never sent
     stored: Sequence[int] | None  # in the system's order; None: they were not read back
     read_problem: str
@@ -70,7 +70,7 @@ def anomalies(acknowledged: Iterable[Key], stored: Iterable[Key]) -> dict[str, l
 
 
 def out_of_order(writes: Mapping[int, Call], stored: Iterable[int]) -> list[int]:
-    """Return those of `writes` that are stored behind another which began after their acknowledgement."""
+    """Return the numbers of the writes that are stored after a write which began only after they were acknowledged."""
     overtaken, latest_start = [], -NEVER
     for number in dict.fromkeys(stored):
         if write := writes.get(number):

@@ -1,4 +1,4 @@
-"""Finds the design choices that a fault has shown, and that harm no request beyond the fault itself."""
+"""Finds advice: design choices that a fault has revealed, but that harm no request beyond the fault itself."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ SLOW_START = 2  # a pod that needs over this many times its usual start counts a
 
 
 def of_scene(scene: Scene, violations: Collection[Sighting]) -> Iterator[Sighting]:
-    """Yield the advice of a scene that has these violations."""
+    """Yield the advice for a scene. `violations` are the violations of invariants that were found in the scene."""
     if scene.trial.fault.kind is Stage.AWAY_AT_START:
         yield from _coupled_start(scene)
     elif scene.trial.fault.kind is Stage.SILENT:
@@ -30,8 +30,9 @@ def of_scene(scene: Scene, violations: Collection[Sighting]) -> Iterator[Sightin
 
 
 def _long_timeout(scene: Scene) -> Iterator[Sighting]:
+    """Yield advice if requests hung during a silence, which means that the caller's timeout is long or missing."""
     trial, caller = scene.trial, scene.service
-    # Without a real request of its own, a hang shows only in the services that wait for it.
+    # If the caller gets no real requests, a hang shows only in the services that call the caller.
     is_visible = any(requests.is_real for requests in trial.of([caller]))
     witnesses = [caller] if is_visible else sorted(scene.application.callers_of(caller))
     until = scene.first_trouble(caller) - PROPAGATION_S
@@ -41,16 +42,21 @@ def _long_timeout(scene: Scene) -> Iterator[Sighting]:
 
 
 def _undeclared_dependency(scene: Scene) -> Iterator[Sighting]:
+    """Yield advice if requests failed without a dependency that the service was not expected to need."""
     if not scene.application.call(scene.subject).expected and (requests := needs.needing(scene)):
         yield scene.sighting(None, Kind.HIDDEN_DEPENDENCY, summary(scene.trial, requests), requests)
 
 
 def _coupled_start(scene: Scene) -> Iterator[Sighting]:
+    """Yield advice if a new pod could not start without a dependency, although running pods serve without it."""
     trial, call = scene.trial, scene.application.call(scene.subject)
-    new = started_without(trial, scene.application, call)
-    if not (call.serves and new and new[0].ready and new[0].ready[0] > trial.lifted):
+    new_pods = started_without(trial, scene.application, call)
+    if not (call.serves and new_pods):
         return
-    pod = new[0]
+    pod = new_pods[0]
+    became_ready_after_fault = bool(pod.ready) and pod.ready[0] > trial.lifted
+    if not became_ready_after_fault:
+        return
     crashes = sum(at < pod.ready[0] for at in pod.restarts)
     how = f"exited {count(crashes, 'time')} with code {pod.exit_code}" if crashes else "was not Ready"
     evidence = (

@@ -21,7 +21,10 @@ from evenkeel.report.wording import count
 
 
 class Cause(NamedTuple):
-    """A more exact name for a violation. `requests` show it best, if those are not the violation's own."""
+    """A more exact diagnosis of a violation.
+
+    `requests` is the client that shows the cause best. If it is None, the violation keeps its own client.
+    """
 
     kind: Kind
     evidence: str
@@ -29,7 +32,7 @@ class Cause(NamedTuple):
 
 
 def explain(scene: Scene, violation: Sighting) -> Sighting:
-    """Return the violation with its cause, or as it is."""
+    """Return the violation with the kind and evidence of its cause, or unchanged if no cause is found."""
     weakness = violation.weakness
     find_cause = _BY_SYMPTOM.get((weakness.invariant, weakness.kind))
     cause = find_cause(scene, violation) if find_cause else None
@@ -43,6 +46,11 @@ def explain(scene: Scene, violation: Sighting) -> Sighting:
 
 
 def _of_failed_requests(scene: Scene, _: Sighting) -> Cause | None:
+    """Return why requests failed while pods were replaced, or None if the timing fits no known cause.
+
+    The causes are tried in this order: a new pod was Ready before it could serve, a starting pod disturbed the running
+    ones, a stopping pod dropped requests, and the first responses of a new pod were late.
+    """
     trial, pods = scene.trial, Replacement(scene.trial, scene.service)
     clients = invariants.interrupted(scene)
     for requests in clients:
@@ -51,19 +59,20 @@ def _of_failed_requests(scene: Scene, _: Sighting) -> Cause | None:
             return Cause(Kind.READY_TOO_EARLY, f"{summary(trial, requests)}, {until}", requests)
     failed = [call for requests in clients for call in trial.failures(requests)]
     on_serving_pods = [call for call in failed if not pods.may_have_reached_stopping_pod(call)]
-    first = summary(trial, clients[0])
+    first_summary = summary(trial, clients[0])
     if len(on_serving_pods) >= MIN_CALLS and mostly(map(pods.was_rejected_during_start, failed)):
-        evidence = f"{first} on pods that were Ready, while a new pod was starting"
+        evidence = f"{first_summary} on pods that were Ready, while a new pod was starting"
         return Cause(Kind.FAILED_REQUESTS, evidence, clients[0])
     for requests in clients:
         if mostly(pods.is_cut(requests, call) for call in trial.failures(requests)):
             return Cause(Kind.CUT_AT_SHUTDOWN, f"{summary(trial, requests)} while an old pod was stopping", requests)
     if all(map(pods.is_cold_start, failed)):
-        return Cause(Kind.READY_TOO_EARLY, f"{first} right after a new pod was Ready", clients[0])
+        return Cause(Kind.READY_TOO_EARLY, f"{first_summary} right after a new pod was Ready", clients[0])
     return None
 
 
 def _of_restarts(scene: Scene, violation: Sighting) -> Cause | None:
+    """Return the liveness probe as the cause of container restarts, if it has killed any of the pods."""
     pods = scene.trial.pods_of(violation.weakness.service)
     killed = sum(bool(scene.trial.liveness_kills.get(pod.uid)) for pod in pods)
     evidence = f"the liveness probe killed {killed} of {count(len(pods), 'pod')}"
@@ -71,7 +80,10 @@ def _of_restarts(scene: Scene, violation: Sighting) -> Cause | None:
 
 
 def _of_harm_to_independent_requests(scene: Scene, _: Sighting) -> Cause | None:
-    """Only the first seconds of a silence show what a request does itself. Later it may wait for others."""
+    """Return why a silence harmed requests that don't need the dependency: a missing timeout or a slow fallback.
+
+    Only the first seconds of the silence are used. A later request may be slow because it waits behind other requests.
+    """
     trial = scene.trial
     if trial.fault.kind is not Stage.SILENT:
         return None
@@ -85,7 +97,11 @@ def _of_harm_to_independent_requests(scene: Scene, _: Sighting) -> Cause | None:
 
 
 def _of_lasting_failure(scene: Scene, violation: Sighting) -> Cause | None:
-    """Requests that hang on connections which nobody has closed show that nothing limits the wait."""
+    """Return a missing timeout as the cause of a failure to recover, if requests hung on dead connections.
+
+    A connection is dead if its peer has vanished without closing it, or if a response on it was lost. Only a timeout
+    can end the wait on such a connection.
+    """
     weakness = violation.weakness
     has_dead_connections = scene.trial.fault.kind is Stage.GONE or weakness.invariant is Invariant.BOUNDED_WAITING
     unanswered = scene.unanswered(weakness.service) if has_dead_connections and weakness.dependency else []

@@ -16,7 +16,10 @@ ESTIMATE_CHECK = "estimate"
 
 @dataclass(frozen=True)
 class CellOutcome:
-    """One cell with its experiment. `measurement` is None if the experiment shows nothing about the cell."""
+    """A cell of the failure matrix, with the result of an experiment and what the experiment measured for the cell.
+
+    `measurement` is None if the experiment shows nothing about the cell.
+    """
 
     subject: Subject
     cell: Cell
@@ -36,7 +39,7 @@ class CellOutcome:
             if cell.fails and not self.has_tested_cause:
                 return f"its worst case is the loss of {cell.chain[-1]}; test that service too"
             cell = measurement.estimate
-        has_own_fault = bool(cell.chain) and cell.scenario.traits.hits_one_workload  # that on its dependency
+        has_own_fault = bool(cell.chain) and cell.scenario.traits.hits_one_workload  # the dependency gets a fault
         is_open = measurement.agreement is Agreement.INCONCLUSIVE and not measurement.over_limit
         return measurement.reason if is_open and cell.fails and not has_own_fault else ""
 
@@ -76,7 +79,8 @@ def compare(rows: Collection[Row], planned: Collection[Subject], result: Result)
         for cell in row.cells
     ]
     return [
-        each
-        for each in outcomes
-        if each.subject in planned or (each.measurement and (each.measurement.over_limit or each.measurement.refuted))
+        outcome
+        for outcome in outcomes
+        if outcome.subject in planned
+        or (outcome.measurement and (outcome.measurement.over_limit or outcome.measurement.refuted))
     ]

@@ -31,27 +31,31 @@ _CAUSES_WITH_SYMPTOMS = {
 
 @dataclass
 class Weaknesses:
-    """The weaknesses that a run has seen so far. `complete` adds its test to one that is confirmed."""
+    """The confirmed and the suspected weaknesses of a run so far.
+
+    `complete` is called when a sighting is confirmed. It returns the weakness to record, usually with a generated test.
+    """
 
     complete: Callable[[Application, Sighting], Weakness] = lambda _, sighting: sighting.weakness
     confirmed: list[Weakness] = field(default_factory=list)
     suspected: dict[Subject, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
-    alone: set[Subject] = field(default_factory=set)  # in a shared fault, these would hide which target is to blame
+    alone: set[Subject] = field(default_factory=set)  # subjects that must not share a fault with other targets
     losses: Losses = field(default_factory=Losses)
     _unconfirmed: list[Weakness] = field(default_factory=list)
-    _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))  # targets, by their shared fault
+    # By the index of a shared fault, those of its targets that showed nothing when they were hit alone.
+    _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))
 
     def merged(self) -> list[Weakness]:
-        """Return the confirmed weaknesses, with one for each bug."""
+        """Return the confirmed weaknesses, after merging those that report the same lost work."""
         return self.losses.merged(self.confirmed)
 
     def unconfirmed(self, untested: Iterable[Untested] = ()) -> list[Weakness]:
-        """Return what was seen only once. `untested` says why a fault was not repeated."""
-        reasons = {each.subject: each.reason for each in untested}
+        """Return the weaknesses that were seen but not confirmed. `untested` says why a fault was not repeated."""
+        reasons = {omitted.subject: omitted.reason for omitted in untested}
         waiting = [
-            replace(each.weakness, doubt=f"it was not repeated: {reasons.get(subject, 'the run ended')}")
+            replace(sighting.weakness, doubt=f"it was not repeated: {reasons.get(subject, 'the run ended')}")
             for subject, sightings in self.suspected.items()
-            for each in sightings
+            for sighting in sightings
         ]
         return [
             weakness
@@ -61,15 +65,19 @@ class Weaknesses:
         ]
 
     def is_explained(self, weakness: Weakness, *, by: Iterable[Weakness]) -> bool:
-        """Return whether the work that a dependency seems to lose is lost by a caller with one of these weaknesses."""
+        """Return whether `weakness` is lost work for which a caller's weakness in `by` already accounts."""
         return any(self.losses.explains(other, weakness) for other in by)
 
     def known(self, weakness: Weakness) -> Weakness | None:
         """Return the confirmed weakness that is the same as this one."""
-        return next((each for each in self.confirmed if _is_same(each, weakness)), None)
+        return next((confirmed for confirmed in self.confirmed if _is_same(confirmed, weakness)), None)
 
     def add(self, application: Application, sighting: Sighting, *, latest: int, may_repeat: bool) -> None:
-        """Confirm a sighting, or ask for its fault to be repeated alone. `latest` is the index of the latest fault."""
+        """Record a sighting: merge it into a known weakness, confirm it, or ask for its fault to be repeated alone.
+
+        `latest` is the index of the latest fault. If the sighting needs a repetition and `may_repeat` is false, the
+        sighting stays unconfirmed.
+        """
         sighting = with_acceptance(application, _with_experiments(sighting, sighting.weakness.experiments or [latest]))
         weakness = sighting.weakness
         if known := self.known(weakness):
@@ -82,7 +90,8 @@ class Weaknesses:
         elif _needs_no_repetition(sighting) and not sighting.rivals:
             self._confirm(application, sighting)
         elif weakness.is_excused:
-            self._confirm(application, sighting)  # if it did not repeat, a known weakness would end in a doubt
+            # The user already knows this weakness. A repetition that missed it would only make the result uncertain.
+            self._confirm(application, sighting)
         elif earlier := self._earlier_damage(sighting):
             self._confirm(application, _as_intermittent(sighting, earlier))
         elif may_repeat:
@@ -94,13 +103,17 @@ class Weaknesses:
     def compare_repetition(
         self, application: Application, subject: Subject, seen: Sequence[Sighting], omission: Untested | None
     ) -> list[Verdict]:
-        """Confirm each suspicion about a subject that is among what its latest fault has `seen`, and drop the others.
+        """Compare the suspected weaknesses of a subject with the sightings (`seen`) of its repeated fault.
 
-        Return a verdict for each dropped one that no other target of its fault may have caused.
+        A suspicion that is seen again is confirmed. The others are dropped. `omission` says why the repetition has not
+        tested the subject, if that is so.
+
+        Return a verdict for each dropped suspicion, unless another target of the shared fault may have caused it. The
+        verdict is PASS if the weakness is already confirmed by another fault, and otherwise UNKNOWN.
         """
         verdicts = []
         for earlier in self.suspected.pop(subject, []):
-            again = next((each for each in seen if _is_same(each.weakness, earlier.weakness)), None)
+            again = next((sighting for sighting in seen if _is_same(sighting.weakness, earlier.weakness)), None)
             if again is None and omission is None and self._rival_may_explain(earlier, is_clear=not seen):
                 continue
             if again is None:
@@ -109,6 +122,7 @@ class Weaknesses:
                 verdicts.append(UNKNOWN if self.known(earlier.weakness) is None else PASS)
             elif self.known(earlier.weakness) is None:
                 is_symptom = (earlier.weakness.kind, again.weakness.kind) in _CAUSES_WITH_SYMPTOMS
+                # Keep the earlier sighting if it named the cause, and the repetition showed only the symptom.
                 best = earlier if is_symptom and not earlier.rivals else again
                 best = dataclasses.replace(best, watch_s=earlier.watch_s, hold_s=max(earlier.hold_s, again.hold_s))
                 self._confirm(application, _with_experiments(best, earlier.weakness.experiments))
@@ -128,11 +142,15 @@ class Weaknesses:
         return next((earlier for earlier in self._unconfirmed if _is_same(earlier, sighting.weakness)), None)
 
     def _confirm(self, application: Application, sighting: Sighting) -> None:
+        """Record a sighting as a confirmed weakness."""
         self.confirmed.append(self.complete(application, sighting))
         if sighting.requests is not None and sighting.requests.is_users and not sighting.requests.entries:
-            # It would disturb a client that may need any service, and so put all targets of a fault under suspicion.
+            # This client may need any service, so its failures would put all targets of a shared fault under suspicion.
+            # Later faults on the weak service, and on the target that showed the weakness, are therefore not shared.
             hit = sighting.weakness.service, own_target(sighting.subject)
-            self.alone |= {each for each in application.subjects() if own_target(each).partition("=")[0] in hit}
+            self.alone |= {
+                subject for subject in application.subjects() if own_target(subject).partition("=")[0] in hit
+            }
 
     def _confirm_incurable(self, application: Application, sighting: Sighting) -> None:
         """Confirm damage that no restart has cured.
@@ -153,7 +171,8 @@ class Weaknesses:
         that is true of all targets of the fault, none of them explains the sighting.
         """
         cleared = self._cleared[earlier.weakness.experiments[0]]
-        cleared.update([own_target(earlier.subject)] if is_clear else [])
+        if is_clear:
+            cleared.add(own_target(earlier.subject))
         return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)
 
 
@@ -167,6 +186,7 @@ def with_acceptance(application: Application, sighting: Sighting) -> Sighting:
 
 
 def _as_intermittent(sighting: Sighting, earlier: Weakness) -> Sighting:
+    """Return the sighting merged with an `earlier` one, and marked as not happening in every fault."""
     weakness = replace(
         sighting.weakness,
         experiments=sorted({*earlier.experiments, *sighting.weakness.experiments}),
@@ -176,6 +196,7 @@ def _as_intermittent(sighting: Sighting, earlier: Weakness) -> Sighting:
 
 
 def _needs_no_repetition(sighting: Sighting) -> bool:
+    """Return whether one fault is enough: the estimate or the rollback agrees with it, or it is clear advice."""
     is_clear_advice = sighting.weakness.is_advice and not sighting.is_faint
     return sighting.is_predicted or sighting.is_repeated or is_clear_advice
 
@@ -193,11 +214,12 @@ def _is_same(first: Weakness, second: Weakness) -> bool:
     if kinds == {WeaknessKind.LIMIT_EXCEEDED} and bool(first.accepted_by) != bool(second.accepted_by):
         return False  # an accepted outage does not excuse a longer one, or that of another scenario
     if first.is_advice and not second.is_advice:
-        return False  # nor does advice on a long timeout excuse a call that never ends
+        return False  # advice on a long timeout does not excuse a call that never ends
     if first.key == second.key:
         return True
     is_symptom = any(kinds == set(pair) for pair in _CAUSES_WITH_SYMPTOMS)
-    # Without DNS, a service loses all that it calls by name. With a node, it may also lose a pod of its own.
+    # A DNS failure takes away every dependency that is called by name, so it matches any named dependency. A node
+    # failure may also take one of the service's own pods, so it even matches a weakness without a dependency.
     dependencies = {first.dependency, second.dependency}
     includes_other = NODE in dependencies or (DNS in dependencies and "" not in dependencies)
     is_same_loss = len(dependencies) == 1 or (includes_other and first.accepted_by == second.accepted_by)

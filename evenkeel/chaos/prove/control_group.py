@@ -1,4 +1,8 @@
-"""Judges a fault by what it did not touch: services that slow down anyway show that the cluster was overloaded."""
+"""Watches the control group, which is the set of probes whose services a fault should not affect.
+
+If many of these probes slow down, the cluster was overloaded, and the fault proves nothing. If the probes of one
+service fail, that service may have a hidden dependency on the fault's target.
+"""
 
 from __future__ import annotations
 
@@ -12,15 +16,16 @@ from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.scene import summary
 from evenkeel.chaos.prove.trial import Requests, Sighting, Trial, outcome
 
-MAX_GAP_S = 1.0  # in which a prober sent nothing
-SLOW_S = 1.0
-SLOWDOWN = 3  # compared with the slowest response before the fault
+MAX_GAP_S = 1.0  # the longest time for which a prober may send nothing
+SLOW_S = 1.0  # a faster response never counts as slow
+SLOWDOWN = 3  # a slow response takes over this many times as long as the slowest one before the fault
 
 
 def members(trial: Trial, application: Application) -> list[Requests]:
-    """Return the requests that the fault should not affect. Those to the cluster's DNS have no service.
+    """Return the control group: the probes that the fault should not affect, including those of the cluster's DNS.
 
-    A fault on nodes has none. It also hits DNS and the pods of other namespaces, which any service may need.
+    A fault on nodes has no control group, because it also hits DNS and the pods of other namespaces, which any service
+    may need.
     """
     if trial.fault.hits_nodes:
         return []
@@ -28,11 +33,14 @@ def members(trial: Trial, application: Application) -> list[Requests]:
     for name in application.services.keys() - affected:
         if _was_redeployed(trial, name):
             affected |= application.callers_of(name)
-    return [each for each in trial.requests if not each.is_users and each.service not in affected]
+    return [requests for requests in trial.requests if not requests.is_users and requests.service not in affected]
 
 
 def _was_redeployed(trial: Trial, service: str) -> bool:
-    """Return whether somebody replaced pods of the service, or added one that crashes. Its failures are then theirs."""
+    """Return whether pods of the service were replaced during the trial, or a new pod has restarted.
+
+    The service is no target of the fault, so somebody else has changed it. Its failures say nothing about the fault.
+    """
     was_deleted = any(trial.injected < pod.deleted <= trial.ended for pod in trial.pods_of(service))
     return any(was_deleted or pod.restarts for pod in trial.new_pods(service))
 
@@ -42,29 +50,32 @@ def overload(trial: Trial, application: Application) -> str:
     if trial.cpu_wait > MAX_CPU_WAIT:
         return f"processes waited for a CPU {trial.cpu_wait:.0%} of the time"
     group = members(trial, application)
-    slow = {each.service or each.name for each in group if _has_slowed_down(trial, each)}
-    # One slow service among several may have a dependency that nobody knows of.
-    if (slow and 2 * len(slow) > len({each.service or each.name for each in group})) or len(slow) > 2:
+    slow = {requests.service or requests.name for requests in group if _has_slowed_down(trial, requests)}
+    watched = {requests.service or requests.name for requests in group}
+    # One slow service among several may only have an unknown dependency on the target, so it proves no overload.
+    is_majority = 2 * len(slow) > len(watched)
+    if is_majority or len(slow) > 2:
         return f"{join_truncated(sorted(slow))} slowed down without being touched"
     return ""
 
 
 def _has_slowed_down(trial: Trial, requests: Requests) -> bool:
+    """Return whether at least two calls during the trial timed out, or were much slower than before the fault."""
     before = [call.duration_s for call in requests.history.calls if call.ok and call.end < trial.injected]
     slow_s = max(SLOW_S, SLOWDOWN * max(before, default=0.0))
     return sum(call.duration_s > slow_s or outcome(call) is Outcome.TIMEOUT for call in trial.calls(requests)) > 1
 
 
 def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
-    """Yield a hidden dependency for each service that failed with the fault, although it is not known to need it.
+    """Yield a hidden dependency for each service that failed during the fault, but is not known to need its target.
 
-    It is only advice if the service has recovered.
+    There is one sighting for each target of the fault. The sighting is only advice if the service has recovered.
     """
     fault = trial.fault
-    failed = {each.service: each for each in reversed(failed_members(trial, application)) if each.service}
+    failed = {member.service: member for member in reversed(failed_members(trial, application)) if member.service}
     for service, requests in failed.items():
         if not (application.needs(service, with_soft=True) - {service}).isdisjoint(failed):
-            continue
+            continue  # it calls another failed service, which explains its failures
         evidence = summary(trial, requests)
         invariant = Invariant.ISOLATION if requests.is_failing else None
         for target in fault.targets:
@@ -88,14 +99,14 @@ def failed_members(trial: Trial, application: Application) -> list[Requests]:
 
 
 def is_incurable(trial: Trial, application: Application, sighting: Sighting) -> bool:
-    """Return whether no repair has helped, while the control group has worked throughout. Nothing can repeat that."""
+    """Return whether the sighting is damage that no restart has cured, while the control group kept working.
+
+    Such a sighting is confirmed at once, because its fault can't be repeated on a service that is still broken.
+    """
     requests = sighting.requests
     broken = (requests.service or requests.name) if requests else sighting.weakness.service
-    if (
-        not (sighting.lasts or sighting.weakness.invariant is Invariant.INTEGRITY)
-        or broken not in trial.incurable
-        or broken in trial.unsteady
-    ):
+    is_lasting = sighting.lasts or sighting.weakness.invariant is Invariant.INTEGRITY
+    if not is_lasting or broken not in trial.incurable or broken in trial.unsteady:
         return False
     group = members(trial, application)
     return bool(group) and not any(map(trial.failures, group)) and not trial.failed_in_repair

@@ -30,57 +30,69 @@ UNSEEN = "only its pods and health checks were watched; add a request under `pro
 
 
 class Caveat(Enum):
-    """A limit of a result, which changes no verdict."""
+    """A limitation of a test result, which the summary mentions. It changes no verdict."""
 
-    FAILED_WHILE_SLOW = auto()
-    OTHER_SERVICES = auto()  # its pods have a Service that got no request
-    OTHER_PORTS = auto()
-    PROBE_NOT_AWAITED = auto()
-    NO_CRASH = auto()
-    NO_OVERLAP = auto()
-    SHARED_PORT = auto()
-    RELAY_INTERRUPTED = auto()
+    FAILED_WHILE_SLOW = auto()  # requests failed while the dependency was slow
+    OTHER_SERVICES = auto()  # the pods have another Service that got no request
+    OTHER_PORTS = auto()  # the Service has ports that got no request
+    PROBE_NOT_AWAITED = auto()  # a liveness or readiness probe takes longer to fail than the silence lasted
+    NO_CRASH = auto()  # the fault removed a pod, which does not test the restart of a container
+    NO_OVERLAP = auto()  # a journey made no overlapping calls, although the scenario has a burst
+    SHARED_PORT = auto()  # several IP addresses with the same port were disturbed together
+    RELAY_INTERRUPTED = auto()  # some calls were not measured, because the path into the cluster was down
 
 
 def omission(
     application: Application, trial: Trial, subject: Subject, result: Result, doubts: Sequence[str]
 ) -> Untested | None:
-    """Return why the absence of a weakness says nothing about the subject, if that is so."""
+    """Return why the fault has not tested the subject, or None if it has.
+
+    A fault without a weakness proves nothing if it hit no call, if the clients missed a part of it, or if only health
+    checks were watching. `doubts` has the `CellOutcome.doubt` of each of the subject's cells. If there are several
+    reasons, the first is returned.
+    """
     callers = application.callers_of(subject.service)
     relevant = _reaching(application, trial, subject)
-    is_defined = any(each.is_users or each.is_defined for each in relevant)
-    if trial.fault.target_of(subject) in trial.unused:
+    is_defined = any(requests.is_users or requests.is_defined for requests in relevant)
+    if trial.fault.target_of(subject) in trial.unused:  # the fault's filter has hit no packet
         if subject.stage is Stage.DNS:
             return Untested(subject, Omission.UNSUPPORTED, NO_LOOKUP)
         if application.call(subject).to_pods:
             return Untested(subject, Omission.UNSUPPORTED, "no call to its pods went to a port of its Service")
         is_missed = is_defined and subject.stage is Stage.SILENT  # a caller that only receives has nothing to delay
         return Untested(subject, Omission.NOT_MEASURED if is_missed else Omission.UNSUPPORTED, UNUSED)
+
+    # Collect the reasons why the measurement is incomplete.
     reasons = [bare_reason(result)] if result.verdict not in (PASS, FAIL) else []
     reasons += [
-        f"requests to {each or 'the application'} failed before the fault"
-        for each in sorted(trial.unsteady)
-        if each in ("", *callers)
+        f"requests to {service or 'the application'} failed before the fault"
+        for service in sorted(trial.unsteady)
+        if service in ("", *callers)
     ]
     if subject.stage is Stage.AWAY_AT_START and _stayed_reachable(application, trial, subject):
         reasons.append("the dependency still responded when the new pod started")
     reasons += [
-        f"{each.name} was not measured throughout the fault" for each in _with_gaps(application, trial, subject)
+        f"{requests.name} was not measured throughout the fault" for requests in _with_gaps(application, trial, subject)
     ]
-    reasons += _ended_by_rollback(trial) if trial.fault.hits_nodes else ()
+    if trial.fault.hits_nodes:
+        reasons += _ended_by_rollback(trial)
     reasons += _relay_gaps(trial, relevant, application.limit_s(subject.service, subject.kind))
     unrelated = {requests.name for requests in trial.requests} - {requests.name for requests in relevant}
     work = {name: settlement for name, settlement in trial.work.items() if name not in unrelated}
-    reasons += [f"the work of {name} can't be judged: {each.problem}" for name, each in work.items() if each.problem]
     reasons += [
-        f"{each.name} still failed at the end, and no service did"
-        for each in relevant
-        if each.is_users and each.is_failing and not trial.failing
+        f"the work of {name} can't be judged: {settlement.problem}"
+        for name, settlement in work.items()
+        if settlement.problem
+    ]
+    reasons += [
+        f"{requests.name} still failed at the end, and no service did"
+        for requests in relevant
+        if requests.is_users and requests.is_failing and not trial.failing
     ]
     reasons += [
         f"{name} lost accepted work, and this fault can't show where"
-        for name, each in work.items()
-        if each.lost and Invariant.INTEGRITY not in trial.fault.procedure.invariants
+        for name, settlement in work.items()
+        if settlement.lost and Invariant.INTEGRITY not in trial.fault.procedure.invariants
     ]
     reasons += [
         f"the work of {name} was done only after a restart of {cure}"
@@ -88,16 +100,19 @@ def omission(
         if name not in unrelated
     ]
     is_probed = application.services[subject.service].app.service and not application.is_unmeasured(subject.service)
-    reasons += filter(None, doubts if subject.stage or is_probed else ())
+    if subject.stage or is_probed:
+        reasons += filter(None, doubts)
     if reasons:
         return Untested(subject, Omission.NOT_MEASURED, reasons[0])
-    is_seen = any(each.is_real for each in relevant) or (_stops_pods(subject) and bool(relevant))
+
+    # The measurement is complete. It has tested the subject if some client could have noticed a failure.
+    is_seen = any(requests.is_real for requests in relevant) or (_stops_pods(subject) and bool(relevant))
     has_own_probes = any(target.kind == "app" for target in result.targets) and trial.fault.hits_nodes
     return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)
 
 
 def _stops_pods(subject: Subject) -> bool:
-    """Even a health check notices these faults."""
+    """Return whether the subject's fault stops pods or containers of the service. Even a health check notices that."""
     return subject.scenario is not None or (PROCEDURES[subject.kind].restarts_container and not subject.dependency)
 
 
@@ -110,9 +125,11 @@ def _ended_by_rollback(trial: Trial) -> list[str]:
 
 
 def _relay_gaps(trial: Trial, relevant: Sequence[Requests], limit_s: float | None) -> Iterator[str]:
-    """Yield the user's clients that have missed too much. Real requests from within the cluster bridge a short gap.
+    """Yield a reason for each client that missed too much of the fault, because its path into the cluster was down.
 
-    In a power cut, a short gap is also accepted if the outage would be within `limit_s` even had all its calls failed.
+    A short gap is accepted if the client resumed afterwards, and real requests from inside the cluster cover the gap.
+    In a power cut, a short gap is also accepted if the outage would be within `limit_s` even had all missed calls
+    failed.
     """
     cuts_power = trial.fault.cuts_power
     longest_s = MAX_UNMEASURED_IN_POWER_CUT_S if cuts_power else MAX_UNMEASURED_S
@@ -136,7 +153,10 @@ def _worst_case_s(trial: Trial, requests: Requests) -> float:
 
 
 def was_masked(application: Application, trial: Trial, subject: Subject) -> bool:
-    """Return whether only other targets of the fault have broken a journey, which then showed nothing of this one."""
+    """Return whether another target of a shared fault broke the journeys that should have tested this subject.
+
+    That is the case if journeys were cured by restarts, but only of services that the subject's target does not affect.
+    """
     target = trial.fault.target_of(subject)
     cures = {trial.resumed.get(client.name, "") for client in own_clients(application, trial, target)} - {""}
     return len(trial.fault.targets) > 1 and bool(cures) and cures.isdisjoint(application.affected(trial.fault, target))
@@ -149,24 +169,29 @@ def _with_gaps(application: Application, trial: Trial, subject: Subject) -> list
         requests
         for requests in _reaching(application, trial, subject)
         if requests.service not in broken and trial.gap_s(requests) > control_group.MAX_GAP_S
-        # A power cut has probes of its own, which judge the outage and outlast that of the API.
+        # A power cut has probes of its own, which judge the outage and keep running while the API server is down.
         if requests.is_users or not trial.fault.cuts_power
     ]
 
 
 def may_show_more_alone(application: Application, trial: Trial, subject: Subject) -> bool:
-    """Return whether the other targets of a fault may have kept it from testing the subject.
+    """Return whether the other targets of a shared fault may have kept it from testing the subject.
 
-    Together they may have taken the CPU from its clients, or have kept requests and jobs from a caller.
+    The targets together may have starved the subject's clients of CPU. Another target may also have stopped sending
+    requests or jobs to the subject's service, so that the service made no calls.
     """
     is_shared = len(trial.fault.targets) > 1
     return is_shared and (bool(_with_gaps(application, trial, subject)) or _is_idle(application, trial, subject))
 
 
 def _is_idle(application: Application, trial: Trial, subject: Subject) -> bool:
+    """Return whether the service made no call that the fault could hit, perhaps because nothing gave it work.
+
+    That can happen to a service that gets no real requests from the clients, and is a worker or has callers.
+    """
     is_unused = trial.fault.target_of(subject) in trial.unused
     is_fed = not application.services[subject.service].app.service or len(application.callers_of(subject.service)) > 1
-    return is_unused and is_fed and not any(each.is_real for each in trial.of([subject.service]))
+    return is_unused and is_fed and not any(requests.is_real for requests in trial.of([subject.service]))
 
 
 def caveats(application: Application, trial: Trial, subject: Subject) -> Iterator[Caveat]:
@@ -174,10 +199,14 @@ def caveats(application: Application, trial: Trial, subject: Subject) -> Iterato
     if subject.stage is Stage.SLOW and needs.needing(Scene.of_call(trial, application, subject)):
         yield Caveat.FAILED_WHILE_SLOW
     service = application.services[subject.service]
-    probed = {each.target.service for each in trial.requests if each.target is not None}
+    probed = {requests.target.service for requests in trial.requests if requests.target is not None}
     if len(service.aliases) > 1 and service.aliases - service.headless - probed:
         yield Caveat.OTHER_SERVICES
-    if 0 < len({urlsplit(each.target.url).port for each in trial.of([subject.service]) if each.target}) < service.ports:
+    if (
+        0
+        < len({urlsplit(requests.target.url).port for requests in trial.of([subject.service]) if requests.target})
+        < service.ports
+    ):
         yield Caveat.OTHER_PORTS
     if subject.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service, Stage.SILENT):
         yield Caveat.PROBE_NOT_AWAITED
@@ -193,11 +222,13 @@ def caveats(application: Application, trial: Trial, subject: Subject) -> Iterato
 
 
 def _stayed_reachable(application: Application, trial: Trial, subject: Subject) -> bool:
+    """Return whether the dependency still answered a probe during the fault, after the caller's new pod was created."""
     created = min((pod.created for pod in trial.new_pods(subject.service)), default=inf)
-    probes = (each for each in trial.requests if each.connects_to(application.call(subject).service))
-    return any(call.ok and call.end < trial.lifted for each in probes for call in each.started_between(created, inf))
+    probes = (requests for requests in trial.requests if requests.connects_to(application.call(subject).service))
+    return any(call.ok and call.end < trial.lifted for probe in probes for call in probe.started_between(created, inf))
 
 
 def _reaching(application: Application, trial: Trial, subject: Subject) -> list[Requests]:
+    """Return the clients whose calls may reach the subject's service, either directly or through its callers."""
     callers = application.callers_of(subject.service)
     return [*trial.of(callers), *own_clients(application, trial, trial.fault.target_of(subject))]

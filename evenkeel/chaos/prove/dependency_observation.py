@@ -42,8 +42,8 @@ def observe_cluster(settings: Settings, *namespaces: str) -> Observations:
     """Return the observed dependencies of the cluster that `settings` select.
 
     If disruption is permitted and the nodes have a shell, their connections are sampled for `PERIOD_S` seconds.
-    The run's Lease is then held until `runner.clean_up`. Otherwise this only reads. What was not observed is a gap,
-    unless it concerns only workloads outside `namespaces`.
+    The run's Lease is then held until `runner.clean_up`. Otherwise this only reads. The result's `gaps` list what
+    could not be observed, unless that concerns only workloads outside `namespaces`.
 
     Raises:
         ClusterError: The cluster can't be read.
@@ -81,7 +81,10 @@ def single_process_services(settings: Settings, application: Application) -> set
 
 
 def unknown_calls(application: Application, observations: Observations, declared: Collection[str]) -> list[Untested]:
-    """Return an entry for each service that was observed in vain. `declared` has the keys of `dependencies`."""
+    """Return an `Untested` entry for each service whose calls could not be observed and are not declared either.
+
+    `declared` has the keys of the policy's `dependencies`.
+    """
     return [
         Untested(Subject(name), Omission.NOT_MEASURED, UNOBSERVED)
         for name, service in application.services.items()
@@ -91,6 +94,7 @@ def unknown_calls(application: Application, observations: Observations, declared
 
 
 def _why_no_shell(settings: Settings, profile: Profile, cluster: Cluster) -> str:
+    """Return why this run can't open a shell on the nodes, or an empty string if it can."""
     if cluster.confined_to:
         return f"this run is confined to the namespace {cluster.confined_to}"
     if not settings.allow_disruption or preparation.not_permitted(settings, profile, cluster):

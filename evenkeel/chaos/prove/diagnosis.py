@@ -1,4 +1,4 @@
-"""Turns a trial into what it has shown: the invariants decide, and then the causes explain."""
+"""Finds the sightings in a trial. `invariants` finds the violations, and `causes` then names their reasons."""
 
 from __future__ import annotations
 
@@ -9,7 +9,10 @@ from evenkeel.chaos.prove.trial import Sighting, Trial
 
 
 def diagnose(trial: Trial, application: Application) -> list[Sighting]:
-    """Return the violations and the advice of a fault, each once, apart from outages that exceed a limit."""
+    """Return the violations and the advice that a trial shows, without duplicates.
+
+    Outages that exceed a limit of the policy are not included. `limits.exceeded` finds those.
+    """
     found: dict[object, Sighting] = {}
     checks = [invariants.CHECKS[invariant] for invariant in trial.fault.procedure.invariants]
     for scene in scenes(trial, application):

@@ -31,9 +31,10 @@ LONG_BASELINE_S = 20.0
 MIN_OBSERVATION_S = 10.0
 MAX_NODE_OBSERVATION_S = 460.0  # as in the faults that cut the power of a worker or a zone
 MAX_CONTROL_PLANE_OBSERVATION_S = 90.0
-MIN_HOLD_S = 14.0  # the first requests of a silence have all the time that a probe pod waits
+MIN_HOLD_S = 14.0  # long enough for the first requests of a silence to reach a probe pod's timeout
 MAX_HOLD_S = 100.0
-REFUSAL_S = 3.5  # after a silence, and after a further second in which the requests that had queued can end
+# How long refused calls are observed at the end of a silence. They begin a second earlier, so queued requests can end.
+REFUSAL_S = 3.5
 PROBE_MARGIN_S = 3.0
 ONSET_FACTOR = 1.5
 MIN_START_TIMEOUT_S = 15.0
@@ -44,30 +45,39 @@ _UNITS_S = {"h": 3600, "m": 60, "s": 1}
 
 
 def with_duration(application: Application, fault: PlannedFault, slowdown: float = 1.0) -> PlannedFault:
-    """Return `fault` with its estimated durations. `slowdown` is the factor by which earlier ones were too short."""
+    """Return `fault` with its estimated outage, recovery time and total duration, in seconds.
+
+    `slowdown` is the factor by which earlier faults of this kind took longer than their estimates.
+    """
     recovery_s, rollback_s = _recovery_and_rollback_s(application, fault)
     seconds = (OVERHEAD_S + OWN_PROBES_S * fault.hits_nodes + recovery_s + rollback_s + WATCH_S) * slowdown
     broken = [application.services[name] for name in broken_callers(application, fault)]
     seconds += max((caller.replicas * max(caller.start_s, caller.stop_s) for caller in broken), default=0.0)
-    outage_s = max((inf if each is None else each for each in _outages_s(application, fault)), default=0.0)
+    outage_s = max(
+        (inf if estimate_s is None else estimate_s for estimate_s in _outages_s(application, fault)), default=0.0
+    )
     if application.may_evict_early(fault) and outage_s < DEFAULT_TOLERATION_S < recovery_s:
         seconds -= (DEFAULT_TOLERATION_S - STEADY_BEFORE_EVICTION_S) * slowdown
     return replace(fault, outage_s=outage_s, recovery_s=recovery_s, seconds=seconds)
 
 
 def hold_s(caller: Service, kind: Kind) -> float:
-    """Return for how long a call is slow or silent: until each probe of the caller can have failed.
+    """Return for how many seconds a fault on the calls of `caller` stays in place.
 
-    A probe that needs more than `MAX_HOLD_S` for that is not waited for.
+    Unless the kind of fault has a fixed duration, that is long enough for each liveness and readiness probe of the
+    caller to fail. A probe that needs more than `MAX_HOLD_S` to fail is not waited for.
     """
     if fixed_s := PROCEDURES[kind].hold_s:
         return fixed_s
     holds_s = (probe_s + PROBE_MARGIN_S for probe_s in caller.probes_s)
-    return max([MIN_HOLD_S, *(each for each in holds_s if each <= MAX_HOLD_S)])
+    return max([MIN_HOLD_S, *(seconds for seconds in holds_s if seconds <= MAX_HOLD_S)])
 
 
 def hold_beyond_s(onset_s: float) -> float:
-    """Return how long to repeat a fault on calls that took `onset_s` to harm a pod. A health check may be cached."""
+    """Return for how many seconds to hold the repetition of a fault that took `onset_s` seconds to harm a pod.
+
+    The repetition lasts longer, because the application may cache the result of its health check.
+    """
     return min(ONSET_FACTOR * onset_s, MAX_HOLD_S)
 
 
@@ -83,7 +93,7 @@ def slowest_start_s(application: Application, names: Collection[str]) -> float:
 
 def withdrawal_s(application: Application, services: Collection[str]) -> float:
     """Return the time from removing the endpoints of these Services (NAMESPACE/NAME) until calls steadily fail."""
-    is_headless = any(not each.headless.isdisjoint(services) for each in application.services.values())
+    is_headless = any(not service.headless.isdisjoint(services) for service in application.services.values())
     return (DNS_CACHE_S if is_headless else PROPAGATION_S) + STEADY_S
 
 
@@ -98,7 +108,11 @@ def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
 
 
 def _away_s(application: Application, subject: Subject) -> float:
-    """A caller that can't serve without its dependency need not start without it either, but only try to."""
+    """Return for how many seconds the dependency stays away while a new pod of the caller starts.
+
+    A caller that can serve without the dependency gets its full start timeout. Any other caller is not expected to
+    start, and only needs enough time to try.
+    """
     caller = application.services[subject.service]
     if application.call(subject).serves:
         return start_timeout_s(caller)
@@ -113,6 +127,7 @@ def _outages_s(application: Application, fault: PlannedFault) -> list[float | No
 
 
 def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> tuple[float, float]:
+    """Return the estimated seconds for which the fault stays in place, and the seconds that its rollback takes."""
     callers = [application.services[subject.service] for subject in fault.subjects]
     if fault.procedure.is_held:
         steps = fault.procedure.steps

@@ -53,7 +53,7 @@ def plan(settings: Settings, scope: Scope, *, probe_pods: bool) -> tuple[Observa
     if any(subject.target.api for subject in subjects):
         raise UsageError("a URL of the API server's service proxy can't be observed; use the service's own URL")
     services = estimates.application.services
-    unprobed = sorted(services.keys() - {each.row.name for each in subjects})
+    unprobed = sorted(services.keys() - {subject.row.name for subject in subjects})
     planned = ObservationPlan(
         cluster=cluster,
         profile=profile,
@@ -87,12 +87,13 @@ def _may_list_nodes(rest: Rest) -> bool:
 def _find_subjects(
     estimates: Estimates, settings: Settings, profile: Profile, rest: Rest, *, probe_pods: bool, all_chosen: bool
 ) -> list[Subject]:
-    """Return the requests to the services: those with an external URL, and with `probe_pods` those from inside.
+    """Return the probes to send: those with an external URL and, with `probe_pods`, those from inside the cluster.
 
-    If `all_chosen`, probe pods also send health checks to the services to which the policy gives them no request.
+    If `all_chosen` is true, probe pods also send health checks to each service that has no probe for them in the
+    policy.
 
     Raises:
-        UsageError: There is none or too many, or one leads to a kind of workload that can't be probed.
+        UsageError: There are no probes or too many, or a probe leads to a kind of workload that can't be probed.
         ProbeError: A probe can't be sent as it is defined.
         ClusterError: A Service or workload can't be read.
     """
@@ -114,7 +115,7 @@ def _find_subjects(
             ]
             for key in sorted(service.aliases)
         }
-        probes = {key: each for key, each in usable.items() if each}
+        probes = {key: usable_probes for key, usable_probes in usable.items() if usable_probes}
         context = ExperimentContext(
             cluster, rest, _applications(service.row), internal_routes=wanted, external_url=settings.app_url
         )
@@ -134,9 +135,14 @@ def _find_subjects(
         for targets, is_inside in ((outside, False), (from_pods, True)):
             subjects += [
                 Subject(
-                    service.row, replace(each, service=name), _needs(rows, name), is_inside, other_ports, service.names
+                    service.row,
+                    replace(target, service=name),
+                    _needs(rows, name),
+                    is_inside,
+                    other_ports,
+                    service.names,
                 )
-                for each in targets
+                for target in targets
             ]
     if not subjects and probe_pods:
         raise UsageError("no service can be probed: name one or a namespace, or give it `probes` in the policy")
@@ -165,7 +171,10 @@ def _tcp_ports(snapshot: Snapshot, name: str) -> tuple[int, ...]:
 
 
 def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Subject:
-    """Return a lookup of a name. Clients need one before each request, but the other probes go to addresses."""
+    """Return the probe that looks up a name in the cluster's DNS.
+
+    Real clients need a lookup before a request. The other probes go to addresses, so they would miss a DNS outage.
+    """
     needs: frozenset[str] = frozenset()
     with suppress(Unreadable):
         if (service := ClusterDNS(snapshot, profile).service) is not None:
@@ -175,10 +184,11 @@ def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Subje
 
 
 def _selectors(estimates: Estimates, subjects: list[Subject]) -> Mapping[str, LabelSelector]:
+    """Return the pod selector of each probed Service and of each Service that it needs, by NAMESPACE/NAME."""
     names = {name for subject in subjects for name in (subject.row.name, *subject.needs) if "/" in name}
     services = {name: estimates.snapshot.get_object(Service, *name.split("/", 1)) for name in names}
     labels = {name: fixed_selector(service) for name, service in services.items() if service is not None}
-    return {name: LabelSelector(match_labels=each) for name, each in labels.items() if each}
+    return {name: LabelSelector(match_labels=match_labels) for name, match_labels in labels.items() if match_labels}
 
 
 def _applications(row: Row) -> list[Application]:
@@ -188,7 +198,11 @@ def _applications(row: Row) -> list[Application]:
 
 
 def _needs(rows: Mapping[str, Row], name: str) -> frozenset[str]:
+    """Return the services on which the service `name` depends, directly or indirectly."""
     reached = {name}
-    while further := {each.service for known in reached & rows.keys() for each in rows[known].depends_on} - reached:
+    while (
+        further := {dependency.service for known in reached & rows.keys() for dependency in rows[known].depends_on}
+        - reached
+    ):
         reached |= further
     return frozenset(reached - {name})

@@ -53,9 +53,10 @@ def estimate(
     outcomes: Sequence[DependencyOutcome] = (),
     peaks: Callable[[Snapshot], RecordedUsage] = lambda _: RecordedUsage(),
 ) -> Estimates:
-    """Return current estimates, given this run's `observations` and the `outcomes` of blocking calls.
+    """Read the cluster, and return its estimates.
 
-    `peaks` returns the peaks of the CPU usage of a snapshot's workloads.
+    `observations` are the dependencies that this run has observed, and `outcomes` are the dependency strengths that its
+    silences have measured. `peaks` returns the peak CPU usage of a snapshot's workloads.
 
     Raises:
         ClusterError: The cluster can't be read.

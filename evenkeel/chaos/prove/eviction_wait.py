@@ -1,6 +1,7 @@
-"""Skips the part of a node failure in which nothing happens: all requests succeed, and the pods await their eviction.
+"""Shortens a node failure by evicting the node's pods early, if all requests succeed while the pods wait.
 
-The cluster keeps Kubernetes' default tolerations, so estimates, the user's tests and every outage have the real wait.
+The cluster keeps Kubernetes' default tolerations. So the estimates, the user's own tests, and any fault that causes an
+outage still have the real eviction delay.
 """
 
 from __future__ import annotations
@@ -34,7 +35,10 @@ class EvictionWait:
     _is_over: bool = False
 
     def poll(self) -> None:
-        """Evict the pods if the time has come, and record the skipped seconds in the run's times."""
+        """Evict the pods once the nodes are tainted and the clients have been steady for long enough.
+
+        The skipped seconds are recorded in the run's times. An eviction that an API error has interrupted is resumed.
+        """
         now = self.run.clock.now()
         if self._is_over or now < self._polled + POLL_S:
             return
@@ -54,6 +58,7 @@ class EvictionWait:
         )
 
     def _evict(self, now: float) -> None:
+        """Delete the pods that wait for their eviction from the failed nodes, and record the time that this saves."""
         rest, times = self.run.context.rest, self.run.times
         selectors = ({"fieldSelector": f"spec.nodeName={node}"} for node in self.run.victim.nodes)
         pods = _evictable(pod for selector in selectors for pod in rest.items("/api/v1/pods", Pod, selector))
@@ -69,7 +74,11 @@ class EvictionWait:
 
 
 def _evictable(pods: Iterable[Pod]) -> list[Pod]:
-    """Return the pods that await their eviction; none while one has a delay of its own, which keeps their order."""
+    """Return the pods that are waiting for their eviction.
+
+    The list is empty while any of them has a toleration other than the default. An early eviction would then change the
+    order in which the pods are evicted.
+    """
     waiting = [pod for pod in pods if not pod.metadata.deletion_timestamp and _delay_s(pod) < inf]
     return waiting if all(_delay_s(pod) == DEFAULT_TOLERATION_S for pod in waiting) else []
 

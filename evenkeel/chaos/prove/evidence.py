@@ -29,13 +29,16 @@ class OutputReader:
         self._warnings: Counter[tuple[str, str]] = Counter()
 
     def note_baseline(self, application: Application) -> None:
-        """Call this before each fault. Only the first call learns the usual lines, because faults add unusual ones."""
+        """Record the existing warning Events, and each service's usual log lines. Call this before each fault.
+
+        The usual lines of a service are learned only once, because later logs contain lines that faults have caused.
+        """
         self._warnings = pod_output.warnings(self._context.rest, application.namespaces)
         for name in application.services.keys() - self._usual_shapes.keys():
             self._usual_shapes[name] = set(pod_output.lines_by_shape(self._logs(application.services[name], {})))
 
     def read(self, application: Application, trial: Trial) -> dict[str, list[str]]:
-        """Return the new lines of each disturbed service. Call this before a repair deletes the pods."""
+        """Return the new Events and log lines of each disturbed service. Call this before a repair deletes the pods."""
         warnings = pod_output.warnings(self._context.rest, application.namespaces) - self._warnings
         output = {}
         for name in application.affected(trial.fault):
@@ -46,7 +49,7 @@ class OutputReader:
         return output
 
     def _logs(self, service: Service, period: Mapping[str, int]) -> Iterator[str]:
-        """Yield the logs of the pods that are not Ready last, because only the last lines are kept."""
+        """Yield the logs of up to `MAX_PODS` pods. Unready pods come last, because only the last lines are kept."""
         with suppress(ClusterError):
             pods = [] if service.unsupported_reason else self._context.about(service.app).app_pods()
             for pod in sorted(pods, key=lambda pod: not pod.ready)[-MAX_PODS:]:
@@ -54,7 +57,10 @@ class OutputReader:
 
 
 def with_evidence(trial: Trial, sighting: Sighting) -> Sighting:
-    """Return the sighting with the new output of its service, and with the first time of each kind of event."""
+    """Return the sighting with its service's new Events and log lines, and with a timeline.
+
+    The timeline has the first occurrence of each kind of event, in seconds since the injection.
+    """
     first: dict[str, float] = {}
     for at, event in sorted(_events(trial, sighting), key=lambda entry: entry[0]):
         if trial.injected <= at <= trial.ended:
@@ -65,6 +71,7 @@ def with_evidence(trial: Trial, sighting: Sighting) -> Sighting:
 
 
 def _events(trial: Trial, sighting: Sighting) -> Iterator[tuple[float, str]]:
+    """Yield a monotonic time and a description for each event that may belong in the sighting's timeline."""
     yield trial.injected, "the fault begins"
     yield trial.lifted, "the fault ends"
     for name in (sighting.weakness.service, sighting.weakness.dependency):

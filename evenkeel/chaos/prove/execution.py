@@ -62,7 +62,7 @@ class UnmeasuredError(Exception):
 
 
 class _Readings(BlockClients):
-    """Reads the objectives for a fault without probes of its own, and whether it has overloaded the nodes' machine."""
+    """Reads the Prometheus objectives and the machine's CPU usage, for a fault that has no probes of its own."""
 
     def start(self) -> None:
         own_traffic.start_objectives(self.run, self.measurement)
@@ -76,7 +76,7 @@ class _Readings(BlockClients):
 
 
 class _FurtherProbes(Probes):
-    """The probes of a fault that needs some of its own, while those of the plan go on."""
+    """The additional probes of a fault that needs its own. The plan's clients keep running beside them."""
 
     def __init__(self, run: ExperimentRun) -> None:
         super().__init__(run)
@@ -85,7 +85,7 @@ class _FurtherProbes(Probes):
 
 @dataclass
 class _Performance:
-    """A scenario while its steps are taken. Times are on the monotonic clock."""
+    """The state of a scenario while its steps are carried out. Times are on the monotonic clock."""
 
     application: Application
     fault: PlannedFault
@@ -93,8 +93,8 @@ class _Performance:
     stack: ExitStack = field(default_factory=ExitStack)
     bursts: dict[str, Burst] = field(default_factory=dict)  # by journey
     unused: list[str] = field(default_factory=list)  # the targets whose calls were never made
-    in_place: float = inf
-    held: float = inf
+    in_place: float = inf  # when the injection had ended
+    held: float = inf  # when the last step had ended
 
     @property
     def block(self) -> Block:
@@ -104,7 +104,7 @@ class _Performance:
 
 @dataclass
 class Executor:
-    """Runs faults under `traffic`. Errors of a fault are in the histories of its blocks."""
+    """Runs faults while the clients of `traffic` send requests. Errors are recorded in the histories of the blocks."""
 
     traffic: Traffic
     repairer: Repairer
@@ -120,7 +120,11 @@ class Executor:
         long_baseline: bool = False,
         watch_s: float = 0.0,
     ) -> tuple[list[Block], Trial | None]:
-        """Return the fault's closed blocks, the outermost first, and its trial unless it did not run to its end.
+        """Wait for a steady baseline, inject the fault, roll it back, watch the recovery, and repair any damage.
+
+        Return the fault's closed blocks, the outermost first, and its trial. The trial is None if the fault did not run
+        to its end. `remaining_s` is the time that the run has left. `long_baseline` first measures how often requests
+        fail without a fault. `watch_s` prolongs the watch after the recovery.
 
         Raises:
             ClusterError: The cluster can't be read, or the clients can't be started.
@@ -158,8 +162,8 @@ class Executor:
                 lifted=min(block.run.times.rollback_started for block in blocks),
                 healthy=healthy,
                 ended=time.monotonic(),
-                requests=[each for each in requests if each.name in steady],
-                unsteady={each.service for each in requests if each.name not in steady and not each.entries},
+                requests=[client for client in requests if client.name in steady],
+                unsteady={client.service for client in requests if client.name not in steady and not client.entries},
                 pods=traffic.pods(),
                 noise=traffic.noise,
                 failing=traffic.failing() - self.repairer.broken,
@@ -173,17 +177,20 @@ class Executor:
         return blocks, self.repair(application, replace(trial, output=output))
 
     def repair(self, application: Application, trial: Trial) -> Trial | None:
-        """Learn the noise from a trial, and repair its damage. Return it with what has helped, unless interrupted."""
+        """Update the clients' background failure rates from a trial, and restart what the fault has left broken.
+
+        Return the trial with the results of the restarts, or None if the run was interrupted.
+        """
         if self.repairer.was_interrupted():
             return None
         traffic = self.traffic
         overload = control_group.overload(trial, application)
-        if overload:  # what is only slow needs time, and a restart adds load
+        if overload:  # a service that is only slow needs time, and a restart would add load
             traffic.wait_until_steady(trial.failing, WARM_UP_S)
         else:
-            for each in control_group.members(trial, application):
-                if not each.is_failing and not trial.has_failed_often(each):
-                    traffic.add_undisturbed(each, trial.injected, trial.ended)
+            for requests in control_group.members(trial, application):
+                if not requests.is_failing and not trial.has_failed_often(requests):
+                    traffic.add_undisturbed(requests, trial.injected, trial.ended)
         repaired = self.repairer.after(application, trial, is_overloaded=bool(overload))
         return replace(repaired, failed_in_repair=self._failed_since(application, trial))
 
@@ -200,7 +207,11 @@ class Executor:
         return [failed.name for failed in control_group.failed_members(since, application)]
 
     def _require_journeys(self, application: Application, fault: PlannedFault, steady: set[str]) -> None:
-        """A service gets no fault without the journeys that are known to need it, and no more if one stays broken."""
+        """Raise `UnmeasuredError` if a journey that may need one of the fault's services is not working.
+
+        `steady` has the names of the working clients. If a journey has been given up, the error also lists all other
+        subjects of the services that the journey may need, so that they get no later fault either.
+        """
 
         def needed_by(journeys: Iterable[str]) -> set[str]:
             return application.connected_to({entry for name in journeys for entry in self.traffic.entries(name)})
@@ -215,6 +226,7 @@ class Executor:
     def _require_clients(
         self, application: Application, clients: Clients, fault: PlannedFault, steady: set[str]
     ) -> None:
+        """Raise `UnmeasuredError` if the clients named in `steady` can't measure some of the fault's subjects."""
         working = [requests for requests in self.traffic.requests() if requests.name in steady]
         names = {requests.service for requests in working}
         has_own = any(requests.is_users for requests in working)
@@ -232,13 +244,13 @@ class Executor:
         traffic.wait_until_steady({"", *application.services} - self.repairer.broken, BASELINE_TIMEOUT_S)
         requests = traffic.requests()
         self.repairer.note_baseline(requests)
-        names = {each.name for each in requests if each.is_steady}
+        names = {client.name for client in requests if client.is_steady}
         if long:
             progress.report(f"measuring the undisturbed application for {LONG_BASELINE_S:.0f} s")
             start = time.monotonic()
             time.sleep(LONG_BASELINE_S)
-            for each in traffic.requests():
-                traffic.add_undisturbed(each, start, inf)
+            for client in traffic.requests():
+                traffic.add_undisturbed(client, start, inf)
         traffic.forget(time.monotonic() - 2 * STEADY_S)
         traffic.forget_work(self.repairer.undisturbed_since)
         return names
@@ -261,6 +273,7 @@ class Executor:
         return performance
 
     def _take(self, step: Step, performance: _Performance) -> None:
+        """Carry out one step of the scenario. `Step` describes each of them."""
         application, fault, block = performance.application, performance.fault, performance.block
         match step:
             case Step.DOUBLE_REQUESTS:
@@ -291,6 +304,7 @@ class Executor:
                 assert_never(step)
 
     def _inject(self, performance: _Performance, before_last: Callable[[], None]) -> None:
+        """Open and start each block, the outermost first. `before_last` is called just before the innermost starts."""
         for block in performance.blocks:
             performance.stack.enter_context(block.opened())
             block.prepare()
@@ -300,6 +314,7 @@ class Executor:
         performance.in_place = performance.blocks[0].run.times.injection_finished
 
     def _burst(self, performance: _Performance) -> None:
+        """Start overlapping calls in each journey that may need a service which the fault affects."""
         application = performance.application
         affected = application.affected(performance.fault)
         performance.bursts = self.traffic.start_bursts(lambda entries: application.may_need(entries, affected))
@@ -307,6 +322,7 @@ class Executor:
             performance.stack.callback(burst.stop)
 
     def _await_recovery(self, performance: _Performance) -> None:
+        """Wait for the pods to recover, and record it if a rollout or a restarted prerequisite does not finish."""
         fault, block = performance.fault, performance.block
         block.wait_for_recovery(
             self._eviction_wait(block).poll if performance.application.may_evict_early(fault) else None
@@ -318,6 +334,7 @@ class Executor:
             block.run.cut_short = True  # its callers are not to blame
 
     def _await_responses(self, performance: _Performance) -> None:
+        """Wait for about `RESPOND_WITHIN_S` at most, until requests to the affected services succeed again."""
         since = time.monotonic()
         awaited = self._expected_to_recover(performance.application, performance.fault)
         for _ in attempts(RESPOND_WITHIN_S + PAUSE_POLL_S, PAUSE_POLL_S):
@@ -326,7 +343,7 @@ class Executor:
                 return
 
     def _eviction_wait(self, block: Block) -> EvictionWait:
-        """The clients that were steady at the injection must become so again."""
+        """Return an `EvictionWait` that waits until all clients which were steady at the injection are steady again."""
         injected = block.run.times.injected
         before = {requests.name for requests in self.traffic.requests() if requests.until(injected).is_steady}
 
@@ -344,20 +361,26 @@ class Executor:
                 return
 
     def pause_before_rollback(self, block: Block, application: Application, fault: PlannedFault) -> None:
-        """Wait for the end of an outage, which the rollback could otherwise end, or prolong with one of its own."""
+        """Wait until any outage has clearly ended, so that the rollback neither ends it nor prolongs it."""
         services = self._expected_to_recover(application, fault)
         if fault.hits_nodes:  # a replacement has just become Ready, and its first responses may be late
             _hold(block, time.monotonic() + 2 * STEADY_S)
         for _ in attempts(RESPOND_WITHIN_S + EPISODE_GAP_S, PAUSE_POLL_S):
             block.run.monitor.check()
-            awaited = (each for each in self.traffic.requests() if each.service in services)
-            if not any(outages.may_relapse(each.history.between(block.run.times.injected, inf)) for each in awaited):
+            awaited = (requests for requests in self.traffic.requests() if requests.service in services)
+            if not any(
+                outages.may_relapse(requests.history.between(block.run.times.injected, inf)) for requests in awaited
+            ):
                 return
 
     def _expected_to_recover(self, application: Application, fault: PlannedFault) -> set[str]:
-        """Return the affected services that are not known to stay broken. An empty name stands for the user's code."""
+        """Return the affected services that are not known to stay broken.
+
+        The empty name stands for the clients without a service, such as journeys. It is left out if a caller is known
+        to stay broken, because a journey may need that caller.
+        """
         stuck = {
-            each for caller in durations.broken_callers(application, fault) for each in application.callers_of(caller)
+            name for caller in durations.broken_callers(application, fault) for name in application.callers_of(caller)
         }
         return (application.affected(fault) | (set() if stuck else {""})) - self.repairer.broken - stuck
 
@@ -370,18 +393,26 @@ class Executor:
         return Block(block_run, [stop_conditions.on_watchdog(block_run), *on_outage], clients(block_run))
 
     def _outage_over(self, times: FaultTimes, limit_s: float) -> str:
-        for each in self.traffic.requests():
-            if each.journey and each.history.problem:
-                return f"{each.name} is no longer measured: {each.history.problem}"
-            outage = compute_outage(each.history.between(times.injected, inf))
-            if description := ongoing_outages.describe(each.name, outage, limit_s):
+        """Describe a reason to stop the fault: an outage longer than `limit_s`, or a journey that is not measured.
+
+        Return an empty string if there is no such reason.
+        """
+        for requests in self.traffic.requests():
+            if requests.journey and requests.history.problem:
+                return f"{requests.name} is no longer measured: {requests.history.problem}"
+            outage = compute_outage(requests.history.between(times.injected, inf))
+            if description := ongoing_outages.describe(requests.name, outage, limit_s):
                 return description
         return ""
 
     def watch(
         self, application: Application, fault: PlannedFault, injected: float, healthy: float, watch_s: float
     ) -> None:
-        """Keep watching after the cluster is healthy, and then until the requests succeed or are given up."""
+        """Watch for `watch_s` seconds after the cluster became healthy, and then until requests succeed or time out.
+
+        `injected` and `healthy` are monotonic times. A failing service with a new or restarted pod gets extra time to
+        start.
+        """
         progress.report("watching for late damage")
         time.sleep(max(0.0, healthy + watch_s - time.monotonic()))
         awaited = self._expected_to_recover(application, fault)
@@ -391,23 +422,26 @@ class Executor:
         if starting := awaited & self.traffic.failing() & set[str]().union(*started):
             start_s = max(WARM_UP_S, *(durations.start_timeout_s(application.services[name]) for name in starting))
             self.traffic.wait_until_steady(starting, healthy + start_s - time.monotonic(), since=healthy)
-            if starting.isdisjoint(self.traffic.failing()):  # the time of their callers begins only now
+            if starting.isdisjoint(self.traffic.failing()):  # their callers can recover only from now on
                 self.traffic.wait_until_steady(awaited, RESPOND_WITHIN_S, since=healthy)
 
 
 def _has_ended_early(block: Block) -> bool:
+    """Return whether a block was cut short, or never reached a point that its result needs."""
     times = block.run.times
-    # A fault on calls has no proof if they are never made, which its trial shows.
+    # A block without limits needs no proof. A fault on calls has none if no call is made, and the trial records that.
     awaited = (times.proven, times.rollback_finished) if block.clients.has_limits else (times.injected,)
     return inf in awaited or block.run.cut_short
 
 
 def _hold(block: Block, until: float) -> None:
+    """Wait until the monotonic time `until`, and check the block's stop conditions meanwhile."""
     for _ in attempts(until - time.monotonic(), POLL_S):
         block.run.monitor.check()
 
 
 def _unused(block: Block, fault: PlannedFault, pods: Sequence[pod_lives.PodLife]) -> list[str]:
+    """Return the targets for which the fault's filter has hit no packet. The list is empty if that can't be read."""
     with suppress(ClusterError):
         if fault.kind is Stage.DNS:
             dropped = dns_failure.dropped_responses(block.run.context, block.run.victim)

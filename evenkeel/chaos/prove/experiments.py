@@ -50,7 +50,11 @@ def is_namespaced(kind: Kind) -> bool:
 
 
 def needs_own_probes(planned: PlannedFault, settings: Settings) -> bool:
-    """Return whether the fault's block probes the application too: to outlast a power cut, or for the user's limits."""
+    """Return whether the fault's block must probe the application itself, in addition to the plan's clients.
+
+    A power cut needs probes that keep running while the API server is down. The user's own checks, such as `--app-url`
+    or a locustfile, also run in the block. Only faults with a column in the failure matrix have own probes.
+    """
     if planned.scenario is None:
         return False
     profile = settings.load_profile()
@@ -61,7 +65,12 @@ def needs_own_probes(planned: PlannedFault, settings: Settings) -> bool:
 def prepare(
     application: Application, planned: PlannedFault, settings: Settings, remaining_s: float = inf
 ) -> list[Prepared]:
-    """Return the blocks for `planned`, the outermost first. They are rolled back in time to end in `remaining_s`."""
+    """Return the arguments of each block that `planned` needs, the outermost block first.
+
+    Most faults need one block. `Stage.GONE` needs one for each target. `Stage.AWAY_AT_START` needs one for each Service
+    that loses its endpoints, around the block that replaces the callers' pods. A fault with a column in the failure
+    matrix is rolled back early enough to end within `remaining_s` seconds.
+    """
     experiment, fault = experiment_for(planned.kind)
     # An autoscaler may just have added a pod.
     start_s = durations.slowest_start_s(application, application.affected(planned))
@@ -81,18 +90,20 @@ def prepare(
         experiment = replace(experiment, observe_s=(experiment.observe_s[0], experiment.healthy_within_s))
         return [Prepared(experiment, replace(settings, app=awaited), fault)]
     if planned.kind is Stage.AWAY_AT_START:
-        callers = tuple(apps[each.service] for each in planned.subjects)
+        callers = tuple(apps[subject.service] for subject in planned.subjects)
         restart = replace(experiment, observe_s=(0, planned.recovery_s))
         patches = [_without_endpoints(application, name, settings) for name in application.called_services(planned)]
         return [*patches, Prepared(restart, replace(settings, app=callers, on=NamedWorkloads(callers)), fault)]
-    if planned.scenario is None:
+    if planned.scenario is None:  # a crash, a killed process or a DNS failure
         own = tuple(apps[name] for name in planned.targets)
         healthy_within_s = CALLER_HEALTHY_WITHIN_S + OBSERVATION_FACTOR * start_s
         experiment = replace(experiment, observe_s=(0, planned.recovery_s), healthy_within_s=healthy_within_s)
         return [Prepared(experiment, replace(settings, app=own, on=NamedWorkloads(own)), fault)]
+
+    # What remains are the faults with a column in the failure matrix. `app` is what is watched, and `on` what is hit.
     hit = [name for target in planned.targets for name in application.origins(planned, target)]
     if needs_own_probes(planned, settings):
-        names = dict.fromkeys([*hit, *(each.service for each in planned.subjects), *apps])
+        names = dict.fromkeys([*hit, *(subject.service for subject in planned.subjects), *apps])
         measured = {name for name in names if apps[name].service and not application.is_unmeasured(name)}
         probed = [apps[name] for name in names if name in measured or name in planned.targets]
         # A service that fails already would leave all the others without a baseline.
@@ -134,21 +145,24 @@ def possible_aliases(application: Application, subject: Subject) -> tuple[Addres
 
 
 def _without_endpoints(application: Application, service: str, settings: Settings) -> Prepared:
+    """Return a block that takes all endpoints from a Service (NAMESPACE/NAME) by patching its selector."""
     cluster = settings.open_cluster()
     fault = Patch(
         NamedObject.find(Rest.for_cluster(cluster), f"service/{service}", ""), NO_ENDPOINTS, cluster.confined_to
     )
-    [app] = [each.app for each in application.services.values() if service in each.aliases]
+    [app] = [candidate.app for candidate in application.services.values() if service in candidate.aliases]
     return Prepared(runner.experiment_of(fault), replace(settings, app=(app,)), fault)
 
 
 def _timed(experiment: Experiment, planned: PlannedFault, settings: Settings, remaining_s: float) -> Experiment:
+    """Return the experiment with observation times that fit the estimate, the policy's limits and `remaining_s`."""
     profile = settings.load_profile()
     limit_s = max(profile.budget(experiment.fault, step) for step in ("app", "replacement-ready"))
     shortest_s, longest_s = experiment.observe_s
     wanted_s = max(OBSERVATION_FACTOR * planned.recovery_s, limit_s + durations.MIN_OBSERVATION_S, RESPOND_WITHIN_S)
     available_s = remaining_s - (planned.seconds - planned.recovery_s)
-    wanted_s = min(longest_s, wanted_s) if planned.cuts_power else max(longest_s, wanted_s)  # pods may start slowly
+    # The catalogue's longest time is a ceiling for a power cut. For other faults it is a floor: pods may start slowly.
+    wanted_s = min(longest_s, wanted_s) if planned.cuts_power else max(longest_s, wanted_s)
     observe_s = max(shortest_s, min(wanted_s, available_s))
     outage_s = min(longest_s, max(OBSERVATION_FACTOR * planned.outage_s, limit_s + durations.MIN_OBSERVATION_S))
     return replace(
@@ -157,16 +171,16 @@ def _timed(experiment: Experiment, planned: PlannedFault, settings: Settings, re
 
 
 def dry_run(application: Application, planned: PlannedFault, settings: Settings, *, may_wait: bool) -> runner.Plan:
-    """Return what the fault would hit, and why it would be refused. It `may_wait` for a healthy blast radius.
+    """Return what the fault would hit, and why it would be refused. Raises `ClusterError` or `ProfileError`.
 
-    Raises `ClusterError` or `ProfileError`.
+    If `may_wait` is true, the preflight checks wait for the services in the blast radius to become healthy.
     """
     probes = needs_own_probes(planned, settings)
     plans = [
         runner.dry_run(
-            experiment if may_wait else replace(experiment, preflight_timeout_s=0), own, fault, probes=probes
+            experiment if may_wait else replace(experiment, preflight_timeout_s=0), block_settings, fault, probes=probes
         )
-        for experiment, own, fault in prepare(application, planned, settings)
+        for experiment, block_settings, fault in prepare(application, planned, settings)
     ]
     endangered = [  # one more lost pod may cost it its quorum
         f"{name} is degraded already ({service.degraded_reason}) and would lose another pod; repair it first"

@@ -31,14 +31,14 @@ from evenkeel.chaos.prove.trial import STEADY_S, Sighting, Trial
 from evenkeel.chaos.result import Check, Result, Target, Verdict
 
 CALLER_KIND = "caller"
-"""The kind of the requests during the restart of a container. Unlike `app`, it fills no cell."""
+"""The kind of the requests during the restart of a container. Unlike `app`, it measures no cell of the matrix."""
 
 
 class SavedTrial(Struct, frozen=True):
     """A `Trial` in a form that can be read back."""
 
     without_calls: Trial
-    calls: Sequence[SavedCalls]  # of each of its requests
+    calls: Sequence[SavedCalls]  # one entry for each item of `without_calls.requests`
 
     @classmethod
     def of(cls, trial: Trial) -> SavedTrial:
@@ -60,10 +60,10 @@ class SavedTrial(Struct, frozen=True):
 class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.planned-fault/v1"):
     """The blocks of a planned fault, and what the plan's clients have seen of it."""
 
-    application: Application  # right before it
+    application: Application  # as it was right before the fault
     fault: PlannedFault
     blocks: Sequence[History]  # the outermost first
-    trial: SavedTrial | None  # None: it did not run to its end
+    trial: SavedTrial | None  # None if the fault did not run to its end
     notes: Sequence[Check] = ()
     late: Sequence[Sighting] = ()  # the damage of earlier faults that showed after this one
 
@@ -89,12 +89,16 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
         return structs.replace(self, application=application)
 
     def judged(self, policy: Profile) -> tuple[Conclusion, Trial | None]:
-        """Return what the blocks have shown together, and the trial."""
+        """Judge the fault by `policy`. Return one conclusion for all of its blocks, and the trial if there is one.
+
+        Some checks are only shown and don't affect the verdict, because this kind of fault is expected to fail them or
+        a weakness already reports the failure.
+        """
         outermost, *inner = self.blocks
         trial = None if self.trial is None else self.trial.restored()
         has_own_requests = outermost.probes.since < inf and outermost.applications
         shown = [] if trial is None else targets(self.application, trial, outermost.clock)
-        if has_own_requests:  # they take the place of the plan's probes, but not of its journeys
+        if has_own_requests:  # the block's own probes replace the plan's probes, but not its journeys
             shown = [target for target in shown if target.kind == TRAFFIC_KIND]
         conclusion = judge(outermost, self._with_time_to_start(policy), shown)
         only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
@@ -117,7 +121,11 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
         return Conclusion(measured, record, tuple(self.notes)), trial
 
     def _with_time_to_start(self, policy: Profile) -> Profile:
-        """kind's limit for a replacement is the time that Kubernetes needs. The user's own limit stays as it is."""
+        """Return the policy with the application's start time added to the limit for replacing a pod.
+
+        The limit in the kind profile only covers the time that Kubernetes itself needs. The policy is unchanged if the
+        user has set another limit, or if the run did not create the cluster.
+        """
         fault, step = self.experiment.fault, REPLICAS_RESTORED_EVENT
         limit_s = policy.budget(fault, step)
         if not self.application.owns_cluster or limit_s != profiles.load(on_kind.KIND).budget(fault, step):
@@ -128,17 +136,21 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
 
 
 def _without_limit(check: Check) -> Check:
-    """An objective that need not be met need not have a value either, as when all pods restart."""
+    """Return the check so that it is shown, but does not affect the verdict.
+
+    An objective without a value becomes not applicable, because its metrics may be missing while all pods restart.
+    """
     has_no_value = check.name == objectives.CHECK_NAME and check.verdict is Verdict.UNKNOWN
     verdict = Verdict.NOT_APPLICABLE if has_no_value else check.verdict
     return structs.replace(check, verdict=verdict, affects_verdict=False)
 
 
 def has_lasting_damage(application: Application, trial: Trial) -> bool:
-    """Return whether a service that the fault has disturbed still fails.
+    """Return whether a service that the fault has disturbed still failed at the end of the trial.
 
-    That is a weakness, which is confirmed and can be waived. Prometheus then only illustrates it, and is not waited
-    for, so that a late recovery is not taken for the effect of the repair.
+    Such damage is reported as a weakness, which goes through confirmation and can be waived. Prometheus' recovery check
+    is then only shown. The run does not wait for that check, because a service that recovered during the wait would
+    seem to have been cured by the repair.
     """
     return not application.affected(trial.fault).isdisjoint(trial.failing)
 
@@ -152,21 +164,25 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
     kind = CALLER_KIND if trial.fault.procedure.restarts_container else "app"
     journey_s = max(journey_limit_s(application, trial.fault, target) for target in trial.fault.targets)
     results = []
-    for each in trial.requests:
-        is_shown = each.is_stateless or each.is_users or trial.failures(each)
-        if not is_shown or not (each.is_users or each.service in application.affected(trial.fault)):
+    for requests in trial.requests:
+        is_shown = requests.is_stateless or requests.is_users or trial.failures(requests)
+        if not is_shown or not (requests.is_users or requests.service in application.affected(trial.fault)):
             continue
-        limit_s = journey_s if each.journey and journey_s < inf else application.limit_s(each.service, trial.fault.kind)
-        sent = each.history.between(trial.injected - 2 * STEADY_S, inf)
-        calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], each.target)
-        until = min(each.history.end, *each.history.in_flight, inf)
+        limit_s = (
+            journey_s
+            if requests.journey and journey_s < inf
+            else application.limit_s(requests.service, trial.fault.kind)
+        )
+        sent = requests.history.between(trial.injected - 2 * STEADY_S, inf)
+        calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], requests.target)
+        until = min(requests.history.end, *requests.history.in_flight, inf)
         target = outages.measure(
-            each.name, calls, period, until, limit_s=inf if limit_s is None else limit_s, timeout_s=inf
+            requests.name, calls, period, until, limit_s=inf if limit_s is None else limit_s, timeout_s=inf
         )
         target = structs.replace(target, budget_s=limit_s)
-        if each.target is not None:
-            fields = {field: getattr(each.target, field) for field in ("application", "probe")}
-            fields |= {"functional": each.is_real, "by_default": not each.target.functional}
-            target = structs.replace(target, kind=kind, service=each.service, **fields)
+        if requests.target is not None:
+            fields = {field: getattr(requests.target, field) for field in ("application", "probe")}
+            fields |= {"functional": requests.is_real, "by_default": not requests.target.functional}
+            target = structs.replace(target, kind=kind, service=requests.service, **fields)
         results.append(target)
     return results

@@ -52,7 +52,7 @@ from evenkeel.chaos.prove.trial import Sighting, Trial
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
 
-MAX_ATTEMPTS = 3  # faults that have a subject's target as their only one
+MAX_ATTEMPTS = 3  # the most faults that a subject gets without sharing them with other targets
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
 UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
 
@@ -71,8 +71,8 @@ class Findings:
     unsteady: set[str] = field(default_factory=set)  # services that have failed before a fault
     overloads: int = 0
     _conclusions: list[Conclusion] = field(default_factory=list)
-    _results: list[Result] = field(default_factory=list)  # of those, without their weaknesses
-    _silenced: dict[tuple[str, str], Call] = field(default_factory=dict)  # with what their silence has shown
+    _results: list[Result] = field(default_factory=list)  # of `_conclusions`, without the checks for weaknesses
+    _silenced: dict[tuple[str, str], Call] = field(default_factory=dict)  # the calls that have had a silence
     _steady: set[str] = field(default_factory=set)  # services that have responded
     _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
     _attempts: Counter[Subject] = field(default_factory=Counter)
@@ -82,11 +82,13 @@ class Findings:
     @property
     def experiments(self) -> list[Result]:
         """The result of each fault, with a check for each weakness that it has shown."""
-        judged = [(each, _verdict_of(each)) for each in self.weaknesses.merged()]
-        judged += [(each, UNKNOWN) for each in self.weaknesses.unconfirmed()]
+        judged = [(weakness, _verdict_of(weakness)) for weakness in self.weaknesses.merged()]
+        judged += [(weakness, UNKNOWN) for weakness in self.weaknesses.unconfirmed()]
         return [
             conclusion.with_facts(
-                weaknesses=tuple(_check(each, verdict) for each, verdict in judged if index in each.experiments)
+                weaknesses=tuple(
+                    _check(weakness, verdict) for weakness, verdict in judged if index in weakness.experiments
+                )
             ).result()
             for index, conclusion in enumerate(self._conclusions)
         ]
@@ -94,10 +96,10 @@ class Findings:
     def plan_result(self, untested: list[Untested], notes: Sequence[str] = ()) -> PlanResult:
         """Return the outcome for the report."""
         untested = [
-            Untested(each.subject, Omission.NOT_MEASURED, UNCLEAR)
-            if each.omission is Omission.NO_TIME and each.subject in self._unclear
-            else each
-            for each in untested
+            Untested(omitted.subject, Omission.NOT_MEASURED, UNCLEAR)
+            if omitted.omission is Omission.NO_TIME and omitted.subject in self._unclear
+            else omitted
+            for omitted in untested
         ]
         return PlanResult(
             tested=list(self.tested.values()),
@@ -108,12 +110,15 @@ class Findings:
         )
 
     def pending(self, subjects: Iterable[Subject]) -> list[Subject]:
-        """Return the subjects whose fault is to be repeated, and those of `subjects` that have not had one."""
-        new = (each for each in subjects if each not in self.tested and each not in self.unmeasured)
+        """Return the subjects that still need a fault: those awaiting a repetition, then the untried `subjects`."""
+        new = (subject for subject in subjects if subject not in self.tested and subject not in self.unmeasured)
         return list(dict.fromkeys([*self.weaknesses.suspected, *new]))
 
     def with_lessons(self, application: Application) -> Application:
-        """Return the application with what is known of its calls. Each overload halves what may start at once."""
+        """Return the application with what the faults so far have shown about its calls.
+
+        Each overload also halves the number of workloads that may start pods at the same time.
+        """
         breaking = {
             (weakness.service, weakness.dependency)
             for weakness in self.weaknesses.confirmed
@@ -133,7 +138,10 @@ class Findings:
         )
 
     def with_measurements(self, estimates: Matrix) -> Matrix:
-        """Return the matrix in which each tested cell is as it was at its worst fault, and none is better."""
+        """Return the failure matrix in which each tested cell shows the worst measurement instead of the estimate.
+
+        No other cell is left better than what a fault has measured for it.
+        """
         rows = [replace(row, cells=[self._final_cell(row, cell) for cell in row.cells]) for row in estimates.rows]
         return replace(estimates, rows=rows, evaluated=False)  # only the tested cells decide the verdict
 
@@ -144,8 +152,14 @@ class Findings:
         return at_least_as_measured(row, cell, self._results)
 
     def add(self, application: Application, fault: PlannedFault, shown: Conclusion, trial: Trial | None) -> None:
-        """Add what a fault has shown, and its trial if it ran to its end. `application` is from before it."""
-        self._attempts.update(fault.subjects if len(fault.targets) == 1 else ())
+        """Add the result of one fault: diagnose its trial, and update the weaknesses and the tested subjects.
+
+        `application` is the state before the fault, and `shown` is the fault's conclusion. `trial` is None if the fault
+        did not run to its end. If somebody else interfered or the cluster was overloaded, a bad result blames no
+        service, and its subjects usually get another fault.
+        """
+        if len(fault.targets) == 1:
+            self._attempts.update(fault.subjects)
         own_probes = {
             service.name: service.detail for service in shown.measured.services if service.evidence is Evidence.TESTED
         }
@@ -159,38 +173,45 @@ class Findings:
             for subject in fault.subjects:
                 self.give_up(subject, bare_reason(result))
             return
+
+        # Diagnose the trial.
         self.unsteady.update(trial.unsteady)
-        self._steady.update(each.service for each in trial.requests)
+        self._steady.update(requests.service for requests in trial.requests)
         rows = [service.row for service in application.services.values()]
         outcomes = comparison.compare(rows, fault.subjects, result) if fault.scenario else []
         sightings = diagnose(trial, application)
         sightings += limits.exceeded(application, trial, outcomes, sightings)
-        sightings = [with_acceptance(application, each) for each in sightings]
+        sightings = [with_acceptance(application, sighting) for sighting in sightings]
         sightings = _with_one_culprit([_with_support(application, trial, seen) for seen in sightings])
+
+        # Set the result aside if something other than the application may have caused it.
         if result.interference and sightings:
             self._repeat_undisturbed(fault, shown, excused(result.interference).reason)
             return
         shown = attribution.with_explanations(shown, trial, sightings)
-        has_new_weakness = any(self.weaknesses.known(each.weakness) is None for each in sightings)
+        has_new_weakness = any(self.weaknesses.known(sighting.weakness) is None for sighting in sightings)
         is_news = shown.result().verdict is FAIL or has_new_weakness
         if is_news and (overload := control_group.overload(trial, application)):
             self._discard(fault, shown, f"the cluster was overloaded: {overload}")
             return
-        self._keep(replace(shown, notes=(*shown.notes, *(each.check for each in outcomes))))
+
+        # The result counts. Record it for each subject.
+        self._keep(replace(shown, notes=(*shown.notes, *(outcome.check for outcome in outcomes))))
         self._add_cells(rows, outcomes)
         self.weaknesses.losses.add(sightings)
-        for subject in dict.fromkeys([*fault.subjects, *(each.subject for each in sightings)]):
-            seen = [each for each in sightings if each.subject == subject]
+        for subject in dict.fromkeys([*fault.subjects, *(sighting.subject for sighting in sightings)]):
+            seen = [sighting for sighting in sightings if sighting.subject == subject]
             if subject in fault.subjects:
                 self._conclude(
-                    application, trial, subject, seen, [each for each in outcomes if each.subject == subject]
+                    application, trial, subject, seen, [outcome for outcome in outcomes if outcome.subject == subject]
                 )
             else:
                 self.suspect(application, seen)
         concluded = {subject.service for subject in fault.subjects if subject in self.tested}
         self.tested_by |= {name: own_probes[name] for name in concluded & own_probes.keys()}
-        in_vain = (each for each in fault.subjects if each.service in trial.unsteady)
-        omissions = [self.unmeasured[each] for each in in_vain if each in self.unmeasured]
+        # A fault must not pass if it measured none of its subjects, because their requests failed already before it.
+        in_vain = (subject for subject in fault.subjects if subject.service in trial.unsteady)
+        omissions = [self.unmeasured[subject] for subject in in_vain if subject in self.unmeasured]
         if self._results[-1].verdict is PASS and 0 < len(omissions) == len(fault.subjects):
             self._results.pop()
             self._keep(self._conclusions.pop().with_facts(refusals=(omissions[0].reason,)))
@@ -200,7 +221,7 @@ class Findings:
         self._results.append(conclusion.result())
 
     def suspect(self, application: Application, sightings: Iterable[Sighting]) -> None:
-        """Add what the latest fault has shown for the first time, so that its fault is repeated alone."""
+        """Record sightings of the latest fault. Most of them cause the fault to be repeated with only one target."""
         for sighting in sightings:
             may_repeat = self._attempts[sighting.subject] < MAX_ATTEMPTS
             self.weaknesses.add(application, sighting, latest=len(self._results) - 1, may_repeat=may_repeat)
@@ -213,6 +234,11 @@ class Findings:
         seen: list[Sighting],
         cells: Sequence[CellOutcome],
     ) -> None:
+        """Record the result of the latest fault for one subject: tested, not measured, or in need of another fault.
+
+        `seen` and `cells` are the sightings and the cell outcomes of this subject. An early return leaves the subject
+        pending, so that it gets another fault.
+        """
         alone = self.weaknesses.alone
         if not seen and subject not in alone and coverage.may_show_more_alone(application, trial, subject):
             alone.add(subject)
@@ -220,28 +246,31 @@ class Findings:
         is_harmless = all(sighting.weakness.is_advice for sighting in seen)
         if is_harmless and coverage.was_masked(application, trial, subject):
             return
-        is_waived = any(limits.is_accepted_doubt(application, each) for each in cells)
-        doubts = [] if is_waived else [each.doubt for each in cells]
+        is_waived = any(limits.is_accepted_doubt(application, cell) for cell in cells)
+        doubts = [] if is_waived else [cell.doubt for cell in cells]
         omission = coverage.omission(application, trial, subject, self._results[-1], doubts)
-        if subject.stage is Stage.AWAY_AT_START and not (omission and omission.omission is Omission.NOT_MEASURED):
+        is_unmeasured = omission is not None and omission.omission is Omission.NOT_MEASURED
+        if subject.stage is Stage.AWAY_AT_START and not is_unmeasured:
             omission = self._doubt_about_start(application, trial, subject) or omission
         if subject.stage in JUDGED_BY_SILENCE:
             omission = omission or self._doubt_about_isolation(application, trial, subject)
-        verdicts = [self._results[-1].verdict, *([Verdict.WAIVED] if is_waived else [])]
+        verdicts = [self._results[-1].verdict]
+        if is_waived:
+            verdicts.append(Verdict.WAIVED)
         verdicts += self.weaknesses.compare_repetition(application, subject, seen, omission)
         self.suspect(application, seen)
         if subject.stage is Stage.SILENT:
             self._add_call(application, trial, subject, is_measured=omission is None)
         if subject in self.weaknesses.suspected:
-            return
-        known = [self.weaknesses.known(each.weakness) for each in seen]
-        verdicts += [UNKNOWN if each is None else _verdict_of(each) for each in known]
+            return  # the repetition will decide
+        known = [self.weaknesses.known(sighting.weakness) for sighting in seen]
+        verdicts += [UNKNOWN if weakness is None else _verdict_of(weakness) for weakness in known]
         self.tested.pop(subject, None)
         self.unmeasured.pop(subject, None)
         if omission and is_harmless:
             self.unmeasured[subject] = omission
         else:
-            self.caveats |= {(each, subject.service) for each in coverage.caveats(application, trial, subject)}
+            self.caveats |= {(caveat, subject.service) for caveat in coverage.caveats(application, trial, subject)}
             for name, request in services.tested_by(application, trial, subject):
                 self.tested_by.setdefault(name, request)
             revision = application.revision(subject)
@@ -251,6 +280,10 @@ class Findings:
         self._skip_pointless(application, trial, subject)
 
     def _doubt_about_start(self, application: Application, trial: Trial, subject: Subject) -> Untested | None:
+        """Return why the fault has not shown whether the caller can start without its dependency, or None if it has.
+
+        A new pod that did not start can be judged only if a silence has shown whether running pods need the dependency.
+        """
         call = application.call(subject)
         if any(pod.ready and pod.ready[0] <= trial.lifted for pod in trial.new_pods(call.caller)):
             return None
@@ -266,6 +299,7 @@ class Findings:
         return Untested(subject, Omission.NOT_MEASURED, reason)
 
     def _doubt_about_isolation(self, application: Application, trial: Trial, subject: Subject) -> Untested | None:
+        """Return an omission if requests failed, and no silence has shown yet whether they need the dependency."""
         scene = Scene.of_call(trial, application, subject)
         has_failures = any(map(trial.failures, (*trial.of([scene.service]), *scene.own_clients)))
         if not has_failures or application.call(subject).ends in self._silenced:
@@ -274,7 +308,11 @@ class Findings:
         return Untested(subject, Omission.NOT_MEASURED, reason)
 
     def _skip_pointless(self, application: Application, trial: Trial, subject: Subject) -> None:
-        """Leave out the stages that can show nothing, given what is known by now."""
+        """Mark the pending subjects whose faults can't show anything new as unsupported, so that they get no fault.
+
+        Those are the other faults on a call that no request makes, and further abrupt losses of a dependency from which
+        the caller is already known not to recover.
+        """
         if subject.stage is Stage.SILENT and trial.fault.target_of(subject) in trial.unused:
             unused = application.call(subject)
             losses = [] if unused.to_pods else [application.loss_stage(unused)]
@@ -296,21 +334,31 @@ class Findings:
         self.unmeasured[subject] = Untested(subject, Omission.NOT_MEASURED, reason)
 
     def _discard(self, fault: PlannedFault, shown: Conclusion, reason: str) -> None:
-        """Keep a fault's result without letting it blame anything. Its subjects get a smaller fault."""
+        """Keep the result of a fault that overloaded the cluster, but blame no service for it.
+
+        Its subjects get another fault with fewer targets, unless they have had too many attempts.
+        """
         self.overloads += 1
         self._unclear.update(fault.subjects)
-        self.weaknesses.alone.update(fault.subjects if fault.procedure.is_held else ())  # these start no pods
+        if fault.procedure.is_held:  # it starts no pods, so halving `max_starts` would not make it smaller
+            self.weaknesses.alone.update(fault.subjects)
         given_up = [subject for subject in fault.subjects if self._attempts[subject] >= MAX_ATTEMPTS - 1]
         for subject in given_up:
             self.give_up(subject, reason)
         self._keep(shown.with_facts(set_aside=SetAside(reason, is_repeated=not given_up, is_overload=True)))
 
     def _repeat_undisturbed(self, fault: PlannedFault, shown: Conclusion, reason: str) -> None:
-        """Keep the result of a fault that others have interfered with, without blame. Each subject gets another."""
-        self._attempts.subtract(fault.subjects if len(fault.targets) == 1 else ())
+        """Keep the result of a fault with which somebody else has interfered, but blame no service for it.
+
+        Each subject gets another fault, unless it has been disturbed `MAX_ATTEMPTS` times, the fault was stopped, or
+        the cluster has not healed.
+        """
+        if len(fault.targets) == 1:
+            self._attempts.subtract(fault.subjects)
         self._disturbed.update(fault.subjects)
         self._unclear.update(fault.subjects)
-        self.weaknesses.alone.update(() if fault.hits_nodes else fault.subjects)
+        if not fault.hits_nodes:
+            self.weaknesses.alone.update(fault.subjects)
         result = shown.result()
         is_final = bool(result.stop_reason or (result.injected and not result.healed))
         given_up = [subject for subject in fault.subjects if is_final or self._disturbed[subject] >= MAX_ATTEMPTS]
@@ -320,6 +368,7 @@ class Findings:
         self._keep(shown.with_facts(set_aside=SetAside(reason, is_repeated=not given_up)))
 
     def _add_cells(self, rows: Sequence[Row], outcomes: Sequence[CellOutcome]) -> None:
+        """Record the outcomes, and update each cell for which the latest fault is the worst so far."""
         self.cells += outcomes
         for row in rows:
             for cell in row.cells:
@@ -329,6 +378,7 @@ class Findings:
                     self._measured_cells[Subject(row.name, cell.scenario)] = measured
 
     def _add_call(self, application: Application, trial: Trial, subject: Subject, *, is_measured: bool) -> None:
+        """Record what a silence has shown: which requests work without the dependency, and whether it is hard."""
         call, scene = application.call(subject), Scene.of_call(trial, application, subject)
         served = needs.served(trial, call.caller)
         self._silenced[call.ends] = dataclasses.replace(
@@ -342,14 +392,18 @@ class Findings:
 
 
 def _with_support(application: Application, trial: Trial, sighting: Sighting) -> Sighting:
-    """Add what else the trial shows about a sighting."""
+    """Return the sighting with its evidence, and with whether it is incurable or was repeated by the rollback."""
     weakness = replace(sighting.weakness, is_incurable=control_group.is_incurable(trial, application, sighting))
     is_repeated = is_repeated_by_rollback(application, trial, sighting)
     return evidence.with_evidence(trial, dataclasses.replace(sighting, weakness=weakness, is_repeated=is_repeated))
 
 
 def _with_one_culprit(sightings: Sequence[Sighting]) -> list[Sighting]:
-    """Give a client that nothing has cured one weakness, also if several targets may have broken it."""
+    """Return the sightings so that all incurable ones of the same client share one weakness.
+
+    A shared fault yields a sighting for each target that may have broken the client. The fault can't be repeated to
+    tell the targets apart, so the first sighting's weakness stands for all of them.
+    """
     first: dict[str, Weakness] = {}
     merged = []
     for sighting in sightings:

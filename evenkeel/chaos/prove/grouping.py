@@ -12,9 +12,9 @@ from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.prove.model import MAX_TARGETS, Application, Kind, PlannedFault, hits_nodes
 from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits
 
-Options = Mapping[Subject, Sequence[str]]
-Subjects = Mapping[str, Sequence[Subject]]
-Rule = Callable[[Sequence[str]], bool]
+Options = Mapping[Subject, Sequence[str]]  # for each subject, the targets of which any one would test it
+Subjects = Mapping[str, Sequence[Subject]]  # for each target, the subjects that it tests
+Rule = Callable[[Sequence[str]], bool]  # whether these targets may share a fault
 
 
 def group(
@@ -30,7 +30,8 @@ def group(
     if kind is Stage.RESTARTED:
         return [PlannedFault(kind, (target,), tuple(subjects)) for target, subjects in by_target.items()]
     is_on_calls = PROCEDURES[kind].hits is Hits.CALL
-    targets, independent = (_of_calls if is_on_calls else _of_services)(application, kind, by_target)
+    order_and_rule = _of_calls if is_on_calls else _of_services
+    targets, independent = order_and_rule(application, kind, by_target)
     size = MAX_TARGETS if PROCEDURES[kind].is_held else application.max_starts
 
     def may_share(shared: Sequence[str]) -> bool:
@@ -40,13 +41,13 @@ def group(
 
     groups: list[list[str]] = []
     for target in targets:
-        if (fitting := next((each for each in groups if may_share([*each, target])), None)) is None:
+        if (fitting := next((members for members in groups if may_share([*members, target])), None)) is None:
             groups.append([target])
         else:
             fitting.append(target)
     return [
-        PlannedFault(kind, tuple(each), tuple(subject for target in each for subject in by_target[target]))
-        for each in map(sorted, groups)
+        PlannedFault(kind, tuple(members), tuple(subject for target in members for subject in by_target[target]))
+        for members in map(sorted, groups)
     ]
 
 
@@ -59,7 +60,10 @@ def _by_target(options: Options) -> dict[str, list[Subject]]:
 
 
 def _cover(kind: Kind, options: Options) -> list[PlannedFault]:
-    """Return a greedy set cover. Targets without an alternative come first, because they may make others needless."""
+    """Return few faults on nodes or zones that together test all subjects, by a greedy set cover.
+
+    A target that is the only option of some subject is chosen first, because it may make other targets unnecessary.
+    """
     remaining = dict(options)
     faults = []
     while remaining:
@@ -73,11 +77,15 @@ def _cover(kind: Kind, options: Options) -> list[PlannedFault]:
 
 
 def _of_services(application: Application, kind: Kind, by_target: Subjects) -> tuple[list[str], Rule]:
-    """A workload and its dependency are not hit at once, since one can hide or heal the other."""
+    """Return the services in the order in which to group them, and the rule for which may share a fault.
+
+    A service and its dependency are never hit together, because a fault on one can hide or heal the damage to the
+    other.
+    """
     needs = cache(partial(application.needs, with_soft=True))
 
     def hit(target: str) -> set[str]:
-        return {target, *(each.service for each in by_target[target] if kind is Stage.AWAY_AT_START)}
+        return {target, *(subject.service for subject in by_target[target] if kind is Stage.AWAY_AT_START)}
 
     def independent(targets: Sequence[str]) -> bool:
         services = [application.services[target] for target in targets]
@@ -85,7 +93,7 @@ def _of_services(application: Application, kind: Kind, by_target: Subjects) -> t
         if kind is Scenario.ROLLOUT and len({service.kind for service in services}) > 1:
             return False  # each kind needs other permissions
         if PROCEDURES[kind].restarts_container and _share_journey(application, targets):
-            return False  # a kill can break it for good, and then no repetition can tell them apart
+            return False  # a kill can break the journey for good, and then no repetition can find the culprit
         return len(set(workloads)) == len(workloads) and all(
             hit(other).isdisjoint(needs(name)) for target, other in permutations(targets, 2) for name in hit(target)
         )
@@ -94,12 +102,17 @@ def _of_services(application: Application, kind: Kind, by_target: Subjects) -> t
 
 
 def _share_journey(application: Application, targets: Sequence[str]) -> bool:
+    """Return whether any journey may need more than one of these services."""
     journeys = application.clients.journeys if application.clients else ()
     return any(sum(application.may_need(entries, [target]) for target in targets) > 1 for entries in journeys)
 
 
 def _of_calls(application: Application, kind: Kind, by_target: Subjects) -> tuple[list[str], Rule]:
-    """No caller can reach another one, except through a call that is blocked itself."""
+    """Return the calls in the order in which to group them, and the rule for which may share a fault.
+
+    Calls may share a fault if none of their callers can reach another of the callers. In a silence, a path through one
+    of the blocked calls does not count.
+    """
     calls = {target: application.call(subjects[0]) for target, subjects in by_target.items()}
 
     def independent(targets: Sequence[str]) -> bool:

@@ -26,7 +26,7 @@ STARTING_REASONS = ("ContainerCreating", "PodInitializing")
 
 
 def degraded(settings: Settings, applications: Mapping[str, Application]) -> dict[str, str]:
-    """Return `degradation` for those of the named applications that have one. Raises `ClusterError`."""
+    """Return why each of the applications is degraded, by name, without the healthy ones. Raises `ClusterError`."""
     context = _context(settings, ())
     reasons = {}
     for name, app in applications.items():
@@ -38,7 +38,10 @@ def degraded(settings: Settings, applications: Mapping[str, Application]) -> dic
 
 
 def degradation(replicas: int, pods: Sequence[Pod], now: float) -> str:
-    """Return why a workload is not worth waiting for at the Unix time `now`; empty if it is healthy or starting."""
+    """Return why a workload is stuck in a bad state, or an empty string if it is healthy or still starting.
+
+    `replicas` is the desired number of pods, and `now` is a Unix time.
+    """
     for pod in pods:
         if not pod.metadata.deletion_timestamp and (state := _stuck_state(pod, now)):
             return f"pod {pod.name} {state}"
@@ -47,6 +50,7 @@ def degradation(replicas: int, pods: Sequence[Pod], now: float) -> str:
 
 
 def _stuck_state(pod: Pod, now: float) -> str:
+    """Describe how a pod is stuck, such as "keeps restarting". The text is empty if the pod is Ready or starting."""
     for container in (*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ())):
         if container.state.waiting and container.state.waiting.reason not in STARTING_REASONS:
             return f"is in {container.state.waiting.reason}"
@@ -80,7 +84,7 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
     """Delete the pods of `app` gracefully and one at a time, and wait until they are gone and have been replaced.
 
     Raises:
-        ClusterError: That would need consent to an outage or could harm data, a request failed, or a replacement
+        ClusterError: The restart would need consent to an outage or could harm data, a request failed, or a replacement
             did not become Ready.
     """
     context = _context(settings, [app])
@@ -94,13 +98,13 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
         raise ClusterError(f"{app} was not restarted: {radius.irreversible[0]}")
     if consent.refusals(radius, settings, settings.load_profile(), disposable=context.cluster.disposable):
         raise ClusterError(f"{app} was not restarted, since that takes its only Ready pod; pass --accept-outage")
-    for pod in sorted(pods, key=lambda pod: pod.ready):  # those that serve nothing first
+    for pod in sorted(pods, key=lambda pod: pod.ready):  # unready pods first, because they serve nothing
         if was_interrupted():  # a signal does not reach this thread
             return
-        original = {each.metadata.uid for each in context.app_pods()}
+        original = {app_pod.metadata.uid for app_pod in context.app_pods()}
         overlap.delete_pod(context.rest, pod)
         for _ in attempts(RESTART_TIMEOUT_S, POLL_S):
-            current = {each.metadata.uid: each for each in context.app_pods()}
+            current = {app_pod.metadata.uid: app_pod for app_pod in context.app_pods()}
             if pod.metadata.uid not in current and any(current[uid].ready for uid in current.keys() - original):
                 break
         else:

@@ -1,7 +1,10 @@
-"""The five invariants. Each yields what violates it in one scene, as a symptom: `causes` may name the reason later.
+"""The five invariants that an application must keep in a fault.
 
-Availability also has the policy's limits, which `limits` checks. Isolation also covers the services that a fault should
-not have touched at all, which `control_group` watches.
+Each public check takes a `Scene` and yields a sighting for each violation. A sighting only names the symptom, and
+`causes` may name the reason later.
+
+Two other modules check parts of the invariants. `limits` checks availability against the policy's outage limits.
+`control_group` checks the isolation of the services that a fault should not have touched at all.
 """
 
 from __future__ import annotations
@@ -28,13 +31,16 @@ MIN_HARM_S = 2.0  # a circuit breaker needs some failures to open
 
 
 def availability(scene: Scene) -> Iterator[Sighting]:
-    """A rollout or drain of a replicated service fails no request, and neither does a new pod that is Ready.
+    """Yield the violations of availability, which has three rules.
 
-    No fault on pods ends the sessions of clients.
+    No fault on pods may end the sessions of clients. A rollout or drain of a replicated service may fail no request. A
+    new pod that is Ready may fail no request after a rollout, a drain or the loss of a pod.
     """
     trial, blamed = scene.trial, (scene.service, "")
-    sessions = ((requests, _rejected_sessions(trial, requests)) for requests in _recovered(scene))
-    for requests, rejected in [(requests, rejected) for requests, rejected in sessions if rejected][:1]:
+    sessions = [(requests, _rejected_sessions(trial, requests)) for requests in _recovered(scene)]
+    lost_sessions = [(requests, rejected) for requests, rejected in sessions if rejected]
+    if lost_sessions:
+        requests, rejected = lost_sessions[0]
         evidence = f"{summary(trial, requests, rejected)}, which those without cookies never got"
         error = usual_error(rejected)
         yield scene.sighting(
@@ -43,6 +49,7 @@ def availability(scene: Scene) -> Iterator[Sighting]:
     failed = interrupted(scene)
     is_planned = trial.fault.procedure.is_planned
     if not (is_planned and scene.application.services[scene.service].replicas > 1):
+        # Some failures are expected here, so only those on a new, Ready pod count.
         pods = Replacement(trial, scene.service)
         failed = [requests for requests in failed if len(pods.failed_on_new_pod(requests)) >= MIN_CALLS]
     if failed and (is_planned or trial.fault.kind is Scenario.POD):
@@ -55,6 +62,7 @@ def interrupted(scene: Scene) -> list[Requests]:
 
 
 def _recovered(scene: Scene) -> list[Requests]:
+    """Return the clients that reach the scene's service, failed during the trial, and recovered without a restart."""
     trial, application = scene.trial, scene.application
     broken = {caller for name in (*trial.failing, *trial.restarted) for caller in application.callers_of(name)}
     reaching = [*trial.of([scene.service]), *trial.of(application.callers_of(scene.service) - {scene.service})]
@@ -77,28 +85,37 @@ def _has_other_cause(scene: Scene, requests: Requests) -> bool:
 
 
 def _rejected_sessions(trial: Trial, requests: Requests) -> list[Call]:
-    """Return the responses that only a client with cookies got."""
+    """Return the failed calls of a client with cookies that show that its session was lost.
+
+    These are rejections with an error that no stateless client of the same service got. Fewer than `MIN_CALLS` of them
+    prove nothing, and the list is then empty.
+    """
     if requests.target is None or not requests.target.cookies:
         return []
     others = (other for other in trial.of([requests.service]) if other.is_stateless)
     common = {call.error for other in others for call in trial.calls(other)}
     own = [call for call in trial.failures(requests) if outcome(call) in REJECTIONS and call.error not in common]
-    # The store of the sessions may only be away.
+    # A server error during the fault may only mean that the session store is unreachable, and not that it lost data.
     own = [call for call in own if not is_server_error(call) or call.start > trial.healthy + PROPAGATION_S]
     return own if len(own) >= MIN_CALLS else []
 
 
 def isolation(scene: Scene) -> Iterator[Sighting]:
-    """A fault restarts no container but those of its target, and harms only the requests that need its target."""
+    """Yield the violations of isolation.
+
+    A fault may restart no container except those of its target, and may harm only the requests that need its target.
+    """
     own = [(scene.service, scene.dependency)] if scene.dependency else []
     restarts = [sighting for names in (*own, *scene.callers()) for sighting in _restarts(scene, *names)]
     yield from restarts
-    if scene.trial.fault.procedure.hits is Hits.CALL and not restarts:  # which would explain the failed requests
+    if scene.trial.fault.procedure.hits is Hits.CALL and not restarts:  # a restart would explain the failures
         harm = _unready_while_serving(scene) or _harm_to_independent_requests(scene)
-        yield from [harm] if harm else []
+        if harm:
+            yield harm
 
 
 def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
+    """Yield a sighting if containers of `service` exited, or were killed by a liveness probe, without `dependency`."""
     trial = scene.trial
     # A leader that can't renew its Lease exits by design.
     may_be_leader = dependency == KUBERNETES_API
@@ -116,6 +133,7 @@ def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]
 
 
 def _unready_while_serving(scene: Scene) -> Sighting | None:
+    """Return a sighting if a pod turned unready without its dependency, although it was still serving requests."""
     trial = scene.trial
     unready = trial.since_injection(at for pod in trial.pods_of(scene.service) for at in pod.unready)
     has_restarted = any(trial.since_injection(pod.restarts) for pod in trial.pods_of(scene.service))
@@ -132,10 +150,11 @@ def _unready_while_serving(scene: Scene) -> Sighting | None:
 
 
 def _harm_to_independent_requests(scene: Scene) -> Sighting | None:
+    """Return a sighting if requests that don't need the dependency failed for at least `MIN_HARM_S` seconds."""
     trial = scene.trial
     for requests in needs.independent(scene):
         failed = [call for call in trial.failures(requests) if trial.in_place <= call.start <= trial.lifted]
-        if not requests.is_defined:  # its timeout is only a guess
+        if not requests.is_defined:  # the timeout is only a guess, so a late success is no failure
             failed = [call for call in failed if outcome(call) is not Outcome.OK]
         if len(failed) >= MIN_CALLS and failed[-1].start - failed[0].start >= MIN_HARM_S:
             evidence = f"{summary(trial, requests)}, although they succeed while {scene.dependency} is unreachable"
@@ -144,7 +163,10 @@ def _harm_to_independent_requests(scene: Scene) -> Sighting | None:
 
 
 def recovery(scene: Scene) -> Iterator[Sighting]:
-    """After a fault, everything works again without help. The restart that cures it shows where the bad state was."""
+    """Yield the violations of recovery: after a fault, everything must work again without help.
+
+    The restart that cures a failure shows which service held the bad state.
+    """
     for service, called in [(scene.service, scene.dependency), *scene.callers()]:
         dependency = NODE if scene.loses_several(service) else called
         if dependency or scene.trial.fault.procedure.restarts_container:
@@ -158,7 +180,10 @@ def recovery(scene: Scene) -> Iterator[Sighting]:
 
 
 def _broken_service(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
-    """A service that came back together with one that it calls is left out."""
+    """Yield a sighting if `service` was still failing at the end of the trial.
+
+    A service is not blamed if it calls another failing service, unless it needed a restart of its own.
+    """
     trial = scene.trial
     is_root = service in trial.restarted or scene.application.is_root(service, trial.failing)
     if service not in trial.failing or not is_root:
@@ -166,15 +191,20 @@ def _broken_service(scene: Scene, service: str, dependency: str) -> Iterator[Sig
     requests = next((requests for requests in trial.of([service]) if requests.is_failing), None)
     evidence = _still_failing(trial, requests)
     cure = f"; a restart of {trial.cured_by[service]} cured it" if service in trial.cured_by else ""
-    if service == scene.service and not dependency and not trial.fault.procedure.restarts_container:
-        kind, blamed, evidence = Kind.NO_RECOVERY, (service, ""), evidence + cure
-    elif not trial.restarted.get(service, True):
+    only_lost_own_pods = service == scene.service and not dependency and not trial.fault.procedure.restarts_container
+    has_restart_failed = service in trial.restarted and not trial.restarted[service]
+    if only_lost_own_pods:
+        kind, blamed = Kind.NO_RECOVERY, (service, "")
+        evidence += cure
+    elif has_restart_failed:
         kind, blamed = _blame_after_failed_restart(scene, service, dependency)
         evidence += f", and after a restart too{cure}"
     else:
         kind, blamed = Kind.NO_RECOVERY, (service, dependency)
-        evidence += ", with a pod that had started without it" if trial.fault.kind is Stage.AWAY_AT_START else ""
-        evidence += "; a restart cured it" if trial.restarted.get(service) else ""
+        if trial.fault.kind is Stage.AWAY_AT_START:
+            evidence += ", with a pod that had started without it"
+        if trial.restarted.get(service):
+            evidence += "; a restart cured it"
     yield scene.sighting(Invariant.RECOVERY, kind, evidence, requests, blamed, lasts=True)
 
 
@@ -191,6 +221,10 @@ def _blame_after_failed_restart(scene: Scene, service: str, dependency: str) -> 
 
 
 def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
+    """Yield a sighting for each journey that worked again only after a restart of `service`.
+
+    If the journey's calls succeeded but its work was lost, that violates integrity. Anything else violates recovery.
+    """
     trial = scene.trial
     for journey in (requests for requests in trial.requests if trial.resumed.get(requests.name) == service):
         invariant, kind, blamed = Invariant.RECOVERY, Kind.NO_RECOVERY, (service, dependency)
@@ -225,29 +259,35 @@ def _broken_journeys(scene: Scene) -> Iterator[Sighting]:
 
 
 def _still_failing(trial: Trial, requests: Requests | None) -> str:
+    """Describe how a client still failed at the end of the trial. Without a client, describe an unready pod."""
     latest = trial.failures(requests)[-FAINT:] if requests else []  # the earlier ones are due to the fault itself
     what = f"{requests.label} still failed ({usual_error(latest)})" if requests else "a pod was not Ready"
     return f"{what} {trial.ended - trial.healthy:.0f} s after the fault was over"
 
 
 def integrity(scene: Scene) -> Iterator[Sighting]:
-    """What a journey had accepted is still right after a fault, by the journey's own check."""
+    """Yield the violations of integrity: work that was accepted from a journey must still pass the journey's check."""
     trial = scene.trial
     for journey in scene.own_clients:
-        is_traced = journey.name in trial.resumed and not _is_down(trial, journey)  # by `recovery`
-        blamed = trial.corrected_by.get(journey.name, scene.service), ""
-        is_near = blamed[0] in scene.application.callers_of(scene.service)
+        is_traced = journey.name in trial.resumed and not _is_down(trial, journey)  # `recovery` reports this journey
+        culprit = trial.corrected_by.get(journey.name, scene.service)
+        is_near = culprit in scene.application.callers_of(scene.service)
         if (evidence := _wrong_work(trial, journey)) and is_near and not is_traced:
-            evidence += f"; they did after a restart of {blamed[0]}" if journey.name in trial.corrected_by else ""
+            if journey.name in trial.corrected_by:
+                evidence += f"; they did after a restart of {culprit}"
             missing = _accepted_without(scene, journey)
-            if missing == blamed[0] and any(scene.callers()):
+            if missing == culprit and any(scene.callers()):
                 evidence += "; all were accepted during the fault, so a caller may be to blame"
-            sighting = scene.sighting(Invariant.INTEGRITY, Kind.WORK_LOST, evidence, journey, blamed)
+            sighting = scene.sighting(Invariant.INTEGRITY, Kind.WORK_LOST, evidence, journey, (culprit, ""))
             yield replace(sighting, is_faint=False, accepted_without=missing)
 
 
 def _accepted_without(scene: Scene, journey: Requests) -> str:
-    """Return the service that the fault took away, unless work went wrong that had been accepted before the fault."""
+    """Return the service that was unavailable while the journey's lost work was accepted.
+
+    For a fault on calls, that is the dependency. Otherwise it is the scene's service, or an empty string if some of the
+    lost work had been accepted before the fault.
+    """
     trial = scene.trial
     if trial.fault.procedure.hits is Hits.CALL:
         return scene.dependency
@@ -257,7 +297,10 @@ def _accepted_without(scene: Scene, journey: Requests) -> str:
 
 
 def _wrong_work(trial: Trial, journey: Requests) -> str:
-    """Describe the accepted calls whose check does not hold. Only its message can say what is wrong with them."""
+    """Describe the journey's accepted calls that never passed their check, or return an empty string.
+
+    The text quotes the message of the failed check, because only the user's code knows what is wrong with the work.
+    """
     work = trial.work.get(journey.name)
     if work is None or not work.lost or work.problem:
         return ""
@@ -266,7 +309,12 @@ def _wrong_work(trial: Trial, journey: Requests) -> str:
 
 
 def bounded_waiting(scene: Scene) -> Iterator[Sighting]:
-    """A service gives up on a connection that has lost a response, soon after new connections work again."""
+    """Yield a violation if a service keeps waiting on a connection that has lost a response.
+
+    The service must give up on such a connection within `RESPOND_WITHIN_S` seconds after new connections work again. It
+    has not done so if a client still failed at the end of the scenario, and recovered when the rollback reset the
+    connections.
+    """
     trial = scene.trial
     waited_s = trial.held - trial.in_place - LOSS_S
     has_other_violation = scene.service in trial.failing or any(_restarts(scene, scene.service, scene.dependency))

@@ -22,7 +22,10 @@ class _Disturbance(NamedTuple):
 
 
 class LateDamage:
-    """Remembers the latest fault that disturbed each service. Its repetition is watched for as long as it took."""
+    """Remembers the latest fault that disturbed each service, so that a later failure can be traced to that fault.
+
+    When the fault is repeated, the run watches for as long as the damage took to appear the first time.
+    """
 
     def __init__(self, repairer: Repairer) -> None:
         self._repairer = repairer
@@ -31,7 +34,7 @@ class LateDamage:
         self._bystanders: set[str] = set()  # those that began to fail with the latest fault, and their callers
 
     def note(self, application: Application, trial: Trial, experiment: int) -> None:
-        """Remember a fault, by its index among the experiments."""
+        """Remember which services a trial has disturbed. `experiment` is the index of its fault in the run."""
         self._is_overloaded = bool(control_group.overload(trial, application))
         suspects = (sighting.weakness.service for sighting in control_group.bystanders(trial, application))
         self._bystanders = {caller for name in suspects for caller in application.callers_of(name)}
@@ -50,7 +53,9 @@ class LateDamage:
         if self._is_overloaded or not failing:
             return
         traffic.wait_until_steady(failing, CURE_TIMEOUT_S)
-        requests = {each.service: each for each in traffic.requests() if each.service in failing and each.is_failing}
+        requests = {
+            client.service: client for client in traffic.requests() if client.service in failing and client.is_failing
+        }
         for service, has_helped in self._repairer.restart(application, requests).items():
             if service not in self._latest:
                 continue  # it has failed as a bystander of the latest fault

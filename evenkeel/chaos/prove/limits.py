@@ -21,14 +21,17 @@ from evenkeel.chaos.prove.trial import Sighting, Trial
 def exceeded(
     application: Application, trial: Trial, outcomes: Sequence[CellOutcome], sightings: Collection[Sighting]
 ) -> Iterator[Sighting]:
-    """Yield the outages that were too long, unless a weakness, or the outage of a dependency, explains them."""
-    over = {each.subject.service: each for each in outcomes if each.measurement and each.measurement.over_limit}
-    explained = {*over, *(each.weakness.service for each in sightings)}
+    """Yield a sighting for each outage that was longer than the policy allows.
+
+    An outage is left out if one of `sightings`, or the outage of a dependency, already explains it.
+    """
+    over = {cell.subject.service: cell for cell in outcomes if cell.measurement and cell.measurement.over_limit}
+    explained = {*over, *(sighting.weakness.service for sighting in sightings)}
     fault = trial.fault
     if fault.scenario is not None:
         yield from _of_journeys(application, trial, fault.scenario, explained)
     for name, outcome in over.items():
-        if not application.is_root(name, explained) or any(each.weakness.service == name for each in sightings):
+        if not application.is_root(name, explained) or any(sighting.weakness.service == name for sighting in sightings):
             continue
         limit_s = outcome.cell.allowed_s or 0.0
         assert outcome.measurement is not None
@@ -41,6 +44,7 @@ def exceeded(
         seconds = None if impact.cut_short else impact.seconds
         measured = replace(outcome.cell, effect=impact.effect, seconds=seconds, share=impact.share, blocked=False)
         is_known = _is_in_baseline(application, name, measured)
+        # A fault on nodes blames the service that was out. A fault on pods blames each target that may be the cause.
         targets = application.suspects(fault, "" if fault.hits_nodes else name)
         for target in sorted(targets):
             blamed = name if fault.hits_nodes else target
@@ -51,7 +55,7 @@ def exceeded(
             yield Sighting(
                 weakness=replace(weakness, accepted_by="the baseline" if blamed == name and is_known else ""),
                 subject=outcome.subject if fault.hits_nodes else fault.subject_for(target, target),
-                requests=max(trial.of([name]), key=lambda each: len(trial.failures(each)), default=None),
+                requests=max(trial.of([name]), key=lambda requests: len(trial.failures(requests)), default=None),
                 rivals=targets - {target},
                 is_predicted=is_predicted and blamed == name,
                 limit_s=limit_s,
@@ -59,8 +63,13 @@ def exceeded(
 
 
 def _of_journeys(application: Application, trial: Trial, scenario: Scenario, explained: set[str]) -> Iterator[Sighting]:
+    """Yield a sighting for each journey whose outage exceeded its limit, once for each target that may be the cause.
+
+    `explained` has the services that already have a weakness or a long outage. Their effect on a journey is not
+    reported again.
+    """
     fault = trial.fault
-    for requests in (each for each in trial.requests if each.journey and trial.failures(each)):
+    for requests in (client for client in trial.requests if client.journey and trial.failures(client)):
         if trial.resumed.get(requests.name) in explained:
             continue
         outage = compute_outage(trial.calls(requests))
@@ -89,13 +98,18 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
 
 
 def journey_limit_s(application: Application, fault: PlannedFault, target: str) -> float:
-    """Return for how long a journey, which has no tier, may be out: as long as any service that the target disturbs."""
+    """Return the longest outage, in seconds, that a journey may have when the fault hits `target`.
+
+    The policy has no limits for journeys, so this is the highest limit of the services that the target disturbs. It is
+    infinite if one of them has no limit.
+    """
     affected = application.affected(fault, target).union(_tested(fault, target)) if fault.scenario else ()
     cells = [application.cell(Subject(name, fault.scenario)) for name in affected]
     return max((inf if cell.allowed_s is None else cell.allowed_s for cell in cells if cell), default=inf)
 
 
 def _tested(fault: PlannedFault, target: str) -> list[str]:
+    """Return the services that one target of the fault tests."""
     return [subject.service for subject in fault.subjects] if fault.hits_nodes else [target]
 
 

@@ -16,7 +16,7 @@ from evenkeel.chaos.prove.trial import Sighting
 
 
 class Losses:
-    """Remembers, for each service that is blamed for wrong work, the journeys and the outages that have shown it."""
+    """Remembers how each service was seen to lose work: by which journey, and while which service was unavailable."""
 
     def __init__(self) -> None:
         self._by_service: dict[str, set[tuple[str, str]]] = defaultdict(set)
@@ -28,9 +28,11 @@ class Losses:
                 self._by_service[sighting.weakness.service].add((sighting.requests.name, sighting.accepted_without))
 
     def explains(self, caller: Weakness, dependency: Weakness) -> bool:
-        """Return whether the weakness of a caller accounts for all the work that seems lost by a dependency.
+        """Return whether the weakness `caller` accounts for all the lost work of the weakness `dependency`.
 
-        A weakness that a waiver or the baseline accepts explains nothing, because it would hide the other.
+        That is so if the dependency only lost work that was accepted while it was away, and the caller was seen to lose
+        the same journeys' work without that dependency. A weakness that a waiver or the baseline accepts explains
+        nothing, because it would hide the other weakness.
         """
         are_two_losses = caller.kind is dependency.kind is WeaknessKind.WORK_LOST and caller.key != dependency.key
         if not are_two_losses or caller.accepted_by:
@@ -40,7 +42,7 @@ class Losses:
         return has_kept_older_work and losses <= self._by_service[caller.service]
 
     def merged(self, weaknesses: Sequence[Weakness]) -> list[Weakness]:
-        """Return the weaknesses that no other explains. Each also has the faults of those that it explains."""
+        """Return the weaknesses that no other weakness explains. Each also lists the faults of those it explains."""
         return [
             _with_faults_of([other for other in weaknesses if self.explains(weakness, other)], weakness)
             for weakness in weaknesses

@@ -40,10 +40,10 @@ class Service:
     labels: Mapping[str, str] = field(default_factory=dict)  # of its workload
     reads_secrets: bool = False
     has_data_volume: bool = False  # so that its files can outlast a container
-    is_single_process: bool = False  # its container was seen to run no process but its first
-    probes_s: frozenset[float] = frozenset()  # until each of its readiness and liveness probes has failed
-    start_s: float = 0.0
-    stop_s: float = 0.0
+    is_single_process: bool = False  # its container was seen to run only one process
+    probes_s: frozenset[float] = frozenset()  # how long each readiness and liveness probe takes to fail
+    start_s: float = 0.0  # how long a new pod takes to become Ready
+    stop_s: float = 0.0  # how long a deleted pod takes to exit
     eviction_s: float = 0.0  # how long a pod stays bound to an unreachable node
     degraded_reason: str = ""  # what is wrong with its pods for a reason other than the run's faults
 
@@ -54,14 +54,14 @@ class Service:
 
     @property
     def app(self) -> workloads.Application:
-        """Its only workload, with its Service if it has one."""
+        """The service's only workload, with its Kubernetes Service if it has one."""
         namespace, _, name = self.row.workloads[0].partition(" ")[2].partition("/")
         service = self.row.name.partition("/")[2] if self.row.probed_as else ""
         return workloads.Application(self.kind, namespace, name, service)
 
     @property
     def names(self) -> ServiceNames:
-        """What a policy can know it by."""
+        """The names by which a policy can refer to the service."""
         services = sorted(self.aliases) if self.row.probed_as else []
         return ServiceNames(services, [reference.partition(" ")[2] for reference in self.row.workloads], self.system)
 
@@ -91,12 +91,13 @@ class Call:
 
     caller: str
     dependency: str
-    measured: bool = False
+    measured: bool = False  # a fault has shown whether the caller needs the dependency
     soft: bool = False  # a measurement has shown that the caller serves without it
     serves: str = ""  # a request that this run has seen the caller serve without it
-    not_needed_by: frozenset[str] = frozenset()  # the names of all clients that it has seen to succeed without it
+    not_needed_by: frozenset[str] = frozenset()  # the clients that were seen to succeed without the dependency
     breaks_caller: bool = False  # this run has confirmed that the caller does not recover from losing it
-    expected: bool = True  # it is written down that the caller needs it, or that may be so in an unread place
+    # The manifests or the policy say that the caller needs the dependency, or a source that was not read may say so.
+    expected: bool = True
     reference: str = ""  # what a fault blocks, such as `Service shop/db` or `db.example:5432`; empty if nothing can
     to_pods: bool = False  # the caller addresses the pods one by one, perhaps not through that Service
 
@@ -120,8 +121,8 @@ class Call:
 class Clients:
     """What the clients can measure, by the names of services."""
 
-    measured: frozenset[str] = frozenset()  # a request to them succeeds
-    serving: frozenset[str] = frozenset()  # a real one does, which may also reach their dependencies
+    measured: frozenset[str] = frozenset()  # the services to which some request succeeds
+    serving: frozenset[str] = frozenset()  # those to which a real request succeeds, which may reach dependencies
     has_own: bool = False  # the user has a journey or another client, which may reach any service
     journeys: Sequence[frozenset[str]] = ()  # the services to which each connects; empty if that is not known
     failed_probes: Mapping[str, str] = field(default_factory=dict)  # the responses to the policy's probes that fail
@@ -171,7 +172,11 @@ class Application:
         return list(dict.fromkeys([*stages, *own, *crashes, *lookups, *cells]))
 
     def loss_stage(self, call: Call) -> Stage:
-        """Return how the dependency loses a process. A new pod of a prerequisite could not return to its node."""
+        """Return the stage that tests the abrupt loss of the call's dependency.
+
+        Usually a pod of the dependency vanishes. A prerequisite only has its container restarted, because a new pod
+        could not return to the prerequisite's node.
+        """
         return Stage.RESTARTED if call.dependency in self.prerequisites else Stage.GONE
 
     def is_unmeasured(self, service: str) -> bool:
@@ -228,17 +233,23 @@ class Application:
         return reached
 
     def may_need(self, entries: Collection[str], services: Collection[str]) -> bool:
-        """Return whether a journey with these `entries` may need one of `services`. Without any, it may need all."""
+        """Return whether a journey that connects to the services `entries` may need any of `services`.
+
+        If `entries` is empty, the journey's connections are unknown, and it may need any service.
+        """
         return not self.connected_to(entries).isdisjoint(services) if entries else bool(services)
 
     def nearest_first(self, services: Collection[str]) -> list[str]:
         """Return the testable ones among these services and their dependencies. A caller precedes what it calls."""
-        needed = {each for service in services for each in self.needs(service, with_soft=True)}
+        needed = {dependency for service in services for dependency in self.needs(service, with_soft=True)}
         own = (name for name, service in self.services.items() if name in needed and not service.unsupported_reason)
         return sorted(own, key=lambda name: (-len(self.needs(name, with_soft=True)), name))
 
     def is_root(self, service: str, failing: Collection[str]) -> bool:
-        """Return whether `service` calls none of the other `failing` ones, except those that call it too."""
+        """Return whether no dependency of `service` is `failing`, so that it may be the root cause of its failure.
+
+        A dependency that also calls `service`, directly or indirectly, does not count.
+        """
         return (self.needs(service, with_soft=True) - self.callers_of(service)).isdisjoint(failing)
 
     def may_evict_early(self, fault: PlannedFault) -> bool:
@@ -254,7 +265,8 @@ class Application:
     def origins(self, fault: PlannedFault, target: str) -> list[str]:
         """Return the services that one target of a fault disturbs directly.
 
-        Of a call, that is the caller, and of a prerequisite all of its callers.
+        For a call, that is the caller. For a prerequisite, it is all of its callers. For a node or zone, it is the
+        testable services that have a Ready pod there.
         """
         if fault.kind is Stage.RESTARTED:
             return sorted({call.caller for call in self.calls if call.dependency in self.prerequisites[target].aliases})
@@ -267,14 +279,14 @@ class Application:
     def affected(self, fault: PlannedFault, target: str | None = None) -> set[str]:
         """Return the services that a fault, or one of its targets, may disturb as far as the calls are known."""
         targets = fault.targets if target is None else [target]
-        origins = {origin for one in targets for origin in self.origins(fault, one)}
+        origins = {origin for hit_target in targets for origin in self.origins(fault, hit_target)}
         hit = {workload for origin in origins for workload in self.services[origin].row.workloads}
         origins |= {name for name, service in self.services.items() if hit.intersection(service.row.workloads)}
-        return {each for origin in origins for each in self.callers_of(origin)}
+        return {caller for origin in origins for caller in self.callers_of(origin)}
 
     def suspects(self, fault: PlannedFault, service: str) -> frozenset[str]:
-        """Return the fault's targets that may disturb requests to a service. Without one, that is all of them."""
-        return frozenset(each for each in fault.targets if not service or service in self.affected(fault, each))
+        """Return the fault's targets that may disturb requests to `service`, or all targets if `service` is empty."""
+        return frozenset(target for target in fault.targets if not service or service in self.affected(fault, target))
 
     def called_services(self, fault: PlannedFault) -> list[str]:
         """Return the NAMESPACE/NAME of the Services through which the fault's subjects call their dependencies."""
@@ -298,7 +310,7 @@ def hits_nodes(kind: Kind) -> bool:
 
 
 def own_target(subject: Subject) -> str:
-    """Return the only target that tests a subject which is not about nodes."""
+    """Return the target that tests a subject: `caller=dependency` or a service. The subject must not be about nodes."""
     if PROCEDURES[subject.kind].hits is Hits.CALL:
         return f"{subject.service}={subject.dependency}"
     return subject.dependency or subject.service
@@ -321,7 +333,7 @@ class PlannedFault:
 
     @property
     def procedure(self) -> Procedure:
-        """How it is carried out."""
+        """The steps and invariants of this kind of fault."""
         return PROCEDURES[self.kind]
 
     @property
@@ -353,7 +365,10 @@ class PlannedFault:
         return tuple(subject for subject in self.subjects if self.target_of(subject) == target)
 
     def subject_for(self, target: str, service: str) -> Subject:
-        """Return the subject whose fault does to `service` again what `target` did."""
+        """Return the subject whose fault would repeat what `target` did to `service`.
+
+        Among the subjects of the target, one that is about `service` is preferred.
+        """
         if self.hits_nodes:
             return Subject(service, self.scenario)
         return min(self.subjects_of(target), key=lambda subject: subject.service != service)

@@ -14,9 +14,9 @@ from evenkeel.chaos.prove.durations import PROPAGATION_S, REFUSAL_S
 from evenkeel.chaos.prove.scene import Scene
 from evenkeel.chaos.prove.trial import MIN_CALLS, Requests, Trial, mostly, outcome
 
-UNQUEUED_S = 3.0  # from the start of a silence, until requests may wait for each other
-LAST_CALLS_S = 1.0  # a later call may not end before the fault does
-FAILING_SHARE = 0.2  # of the requests, for a service to count as needing its dependency
+UNQUEUED_S = 3.0  # for this long after a silence begins, requests are assumed not to queue behind each other
+LAST_CALLS_S = 1.0  # calls that begin this close to the rollback are ignored, because they may end after it
+FAILING_SHARE = 0.2  # the share of a client's calls that must fail to show that it needs the dependency
 
 
 def independent(scene: Scene) -> list[Requests]:
@@ -35,6 +35,7 @@ def independent(scene: Scene) -> list[Requests]:
 
 
 def _succeeds_without(trial: Trial, requests: Requests) -> bool:
+    """Return whether all calls of a client succeeded, either throughout the silence or during its final refusal."""
     starts = (trial.in_place, trial.lifted - REFUSAL_S)
     periods = (requests.started_between(start, trial.lifted - LAST_CALLS_S) for start in starts)
     return any(
@@ -44,7 +45,10 @@ def _succeeds_without(trial: Trial, requests: Requests) -> bool:
 
 
 def served(trial: Trial, service: str, until: float = inf) -> Requests | None:
-    """Return a real request to the service that kept succeeding while a fault on its calls was in place."""
+    """Return a real, stateless client of the service whose calls all succeeded during the fault, or None.
+
+    Calls that began after the monotonic time `until` are ignored.
+    """
     for requests in trial.of([service]):
         sent = requests.started_between(trial.in_place, min(until, trial.lifted))
         if requests.is_real and requests.is_stateless and len(sent) >= MIN_CALLS and all(call.ok for call in sent):
@@ -64,9 +68,10 @@ def hanging(trial: Trial, service: str, until: float = inf) -> Requests | None:
 
 
 def falling_back_late(scene: Scene) -> Requests | None:
-    """Return a request that was mostly too late in the fault's first seconds, although some responses were right.
+    """Return a client whose responses were mostly too late in the fault's first seconds, though some were correct.
 
-    Only the user's own requests count, because the timeout of any other is a guess.
+    That is the sign of a fallback that starts only after a long timeout. Only the probes of the policy count, because
+    the timeout of any other probe is a guess.
     """
     until = scene.first_trouble(scene.service) - PROPAGATION_S
     for requests, sent in _first_calls(scene.trial, scene.service, until):
@@ -78,6 +83,7 @@ def falling_back_late(scene: Scene) -> Requests | None:
 
 
 def _first_calls(trial: Trial, service: str, until: float) -> Iterator[tuple[Requests, list[Call]]]:
+    """Yield each client of the service with its calls from the fault's first seconds, if it made enough of them."""
     for requests in trial.of([service]):
         sent = requests.started_between(trial.in_place, min(until, trial.in_place + UNQUEUED_S, trial.lifted - HANG_S))
         if len(sent) >= MIN_CALLS:
@@ -85,7 +91,7 @@ def _first_calls(trial: Trial, service: str, until: float) -> Iterator[tuple[Req
 
 
 def needing(scene: Scene) -> Requests | None:
-    """Return a request to the service, or one of the user's own, that failed while its calls were disturbed."""
+    """Return the first client whose failures during the fault show that it needs the dependency, or None."""
     trial = scene.trial
     for requests in (*trial.of([scene.service]), *scene.own_clients):
         sent = requests.started_between(trial.in_place, trial.lifted)

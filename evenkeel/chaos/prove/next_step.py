@@ -1,4 +1,4 @@
-"""Chooses what a run does next. The plan already has repetitions first, and nothing that can't be measured."""
+"""Chooses what a run does next. The plan is already in order, and has no fault that can't be measured."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from typing import NamedTuple
 from evenkeel.chaos.prove.model import Plan, PlannedFault
 from evenkeel.chaos.result import PASS, Result
 
-MAX_FAULTS_IN_VAIN = 2  # in a row; each waits for a baseline that the next is unlikely to get
-MAX_OVERLOADS = 4  # in a row
+MAX_FAULTS_IN_VAIN = 2  # the run ends after this many faults in a row could not start
+MAX_OVERLOADS = 4  # the run ends after this many faults in a row overloaded the cluster
 OVERLOADED = "the cluster stays overloaded; give it more CPU, or test fewer services at a time"
 
 
 class Watch(NamedTuple):
-    """Wait for the late damage of the last fault, which no other follows."""
+    """Wait for late damage after the last fault. The late damage of other faults shows during the next fault."""
 
 
 class End(NamedTuple):

@@ -1,7 +1,7 @@
-"""Offers the load that an estimated overload assumes, and asks Prometheus whether the pods then ran out of CPU.
+"""Generates the load under which the estimate predicts an overload, and checks whether pods then run out of CPU.
 
-Nothing shows what a request costs. So the user's locustfile runs before the fault, with more users in each round, until
-the cluster reports the CPU usage of the estimate.
+The CPU cost of a request is unknown. So the user's locustfile runs before the fault, with more users in each round,
+until the cluster reports the CPU usage that the estimate assumes.
 """
 
 from __future__ import annotations
@@ -49,7 +49,11 @@ Shares = Mapping[str, float]
 
 
 class Offer(NamedTuple):
-    """The `settings` for a fault, the `loads` that it should have by workload, and what was measured of them."""
+    """The load for one fault.
+
+    `settings` has the number of Locust users, `loads` has the wanted load of each workload, and `shares` says how much
+    of each load was reached.
+    """
 
     settings: Settings
     loads: Mapping[str, Load]
@@ -84,15 +88,17 @@ def offer(estimates: Estimates, fault: PlannedFault, settings: Settings) -> Offe
 
 
 def find_users(users: int, idle: Shares, measure: Callable[[int], Shares], rounds: int) -> tuple[int, Shares]:
-    """Return the users with which the first workload reaches its load, and the shares that were measured with them.
+    """Search for the number of Locust users at which the first workload reaches its wanted load.
 
-    `idle` are the shares without any user. There are never fewer users than at the start.
+    Return that number, and the shares that were measured with it. `users` is the starting point and also the minimum.
+    `idle` has the shares without any user. `measure` runs Locust with a number of users, and is called at most `rounds`
+    times. The search assumes that the CPU usage grows in proportion to the users.
     """
     fewest = users
     shares = measure(users)
     for _ in range(rounds - 1):
         added = {name: shares[name] - before for name, before in idle.items() if before < ENOUGH}
-        factor = min(((1 - idle[name]) / each for name, each in added.items() if each >= MIN_EFFECT), default=1.0)
+        factor = min(((1 - idle[name]) / share for name, share in added.items() if share >= MIN_EFFECT), default=1.0)
         wanted = max(fewest, min(MAX_LOCUST_USERS, round(users * min(factor, MAX_GROWTH))))
         if wanted == users or abs(1 - 1 / factor) <= 1 - ENOUGH:
             break
@@ -103,7 +109,9 @@ def find_users(users: int, idle: Shares, measure: Callable[[int], Shares], round
 
 def checks(offered: Offer, result: Result) -> Iterator[Check]:
     """Yield for each workload whether its load was offered, and whether Prometheus saw a pod run out of CPU."""
-    for workload, load in offered.loads.items() if result.injected is not None else ():
+    if result.injected is None:
+        return
+    for workload, load in offered.loads.items():
         share = offered.shares[workload]
         source = f"with {offered.users} users" if offered.users else "without Locust"
         message = f"{workload} had {share:.0%} of the estimated load {source}"
@@ -111,12 +119,11 @@ def checks(offered: Offer, result: Result) -> Iterator[Check]:
             message += "; give a --locustfile whose requests reach it, or more --locust-users"
         verdict = PASS if share >= ENOUGH else UNKNOWN
         yield Check(name=LOAD_CHECK, subject=workload, verdict=verdict, message=message, affects_verdict=False)
-        yield _saturation(
-            offered.settings, workload, load, time.time() - parse_timestamp(result.injected or "").timestamp()
-        )
+        yield _saturation(offered.settings, workload, load, time.time() - parse_timestamp(result.injected).timestamp())
 
 
 def _saturation(settings: Settings, workload: str, load: Load, seconds: float) -> Check:
+    """Return a check of whether the workload's busiest pod used up its CPU in the last `seconds`."""
     verdict, message = NOT_APPLICABLE, f"no Prometheus has the CPU usage of {workload}"
     try:
         prometheus = prometheus_for(settings, settings.load_profile(), settings.open_cluster())
@@ -132,6 +139,7 @@ def _saturation(settings: Settings, workload: str, load: Load, seconds: float) -
 
 
 def _snapshot_under(traffic: Traffic, settings: Settings, settle_s: float) -> Snapshot:
+    """Run Locust until all users have started and `settle_s` more seconds have passed, and return a snapshot."""
     progress.report(f"measuring the CPU usage with {traffic.users} users of {traffic.locustfile}")
     locust = locustfile.Locust(traffic, locustfile.default_host(settings))
     try:
@@ -144,12 +152,15 @@ def _snapshot_under(traffic: Traffic, settings: Settings, settle_s: float) -> Sn
 
 def _settle_s(snapshot: Snapshot) -> float:
     """Return the seconds until the metrics API has published a window that began after now."""
-    metrics = (each for each in snapshot.objects.get(PodMetrics, ()) if isinstance(each, PodMetrics))
-    window_s = max((duration_s(each.window) or 0 for each in metrics), default=0)
+    metrics = (entry for entry in snapshot.objects.get(PodMetrics, ()) if isinstance(entry, PodMetrics))
+    window_s = max((duration_s(entry.window) or 0 for entry in metrics), default=0)
     return 2 * min(window_s or DEFAULT_WINDOW_S, DEFAULT_WINDOW_S) + 5
 
 
 def _shares(snapshot: Snapshot, loads: Mapping[str, Load]) -> Shares:
     sources = snapshot.derive(usage.cpu_usage)
     present = {workload: usage.current_usage(sources.get(workload, {})) for workload in loads}
-    return {workload: each.total / loads[workload].millicores if each else 0.0 for workload, each in present.items()}
+    return {
+        workload: current.total / loads[workload].millicores if current else 0.0
+        for workload, current in present.items()
+    }

@@ -128,12 +128,12 @@ class PlanRun:
         application = self.findings.with_lessons(self.estimates.application)
         services = {
             name: dataclasses.replace(
-                each,
-                start_s=self._start_s.setdefault(name, each.start_s),
-                stop_s=self._stop_s.get(name, each.stop_s),
+                service,
+                start_s=self._start_s.setdefault(name, service.start_s),
+                stop_s=self._stop_s.get(name, service.stop_s),
                 is_single_process=name in self._single_process,
             )
-            for name, each in application.services.items()
+            for name, service in application.services.items()
         }
         return dataclasses.replace(
             application,
@@ -143,7 +143,10 @@ class PlanRun:
         )
 
     def services(self, *, expected: bool = False) -> list[ServiceResult]:
-        """Return which services are tested so far or, if `expected`, will be by their own requests."""
+        """Return for each service whether it has been tested so far.
+
+        With `expected`, return instead the forecast from the services' responses before the first fault.
+        """
         application, responses = self.application, self._traffic.responses
         names = {subject.service for subject in self.scope.subjects(application)}
         serving = {name: result.detail for name, result in responses.items() if result.evidence is Evidence.TESTED}
@@ -157,7 +160,7 @@ class PlanRun:
         unrelated = {*self._degraded, *(self._repairer.broken_before or ())}
         broken = sorted(filter(None, (self._repairer.broken - unrelated) | self._traffic.given_up))
         errors = dict.fromkeys(self._repairer.problems)
-        if broken and any(each.starvation for each in self.findings.experiments[-1:]):
+        if broken and any(result.starvation for result in self.findings.experiments[-1:]):
             return [*errors, f"Still failing in the overloaded cluster: {', '.join(broken)}."]
         return [*errors, *(f"{name} still fails, and needs your attention" for name in broken)]
 
@@ -204,7 +207,11 @@ class PlanRun:
         return [self._replanner.dry_run(self.application, fault) for fault in self.plan.faults]
 
     def run_faults(self, was_interrupted: Callable[[], bool], on_start: FaultCallback, on_result: FaultCallback) -> str:
-        """Take one step after another until the run ends. Return why that is early, if it is."""
+        """Run the planned faults until the run ends. Return the reason if it ends early, or else an empty string.
+
+        After each fault, this looks for late damage, waits until the cluster is healthy, and plans the rest again.
+        `on_start` is called before each fault, and `on_result` when the fault has a result.
+        """
         self._repairer.was_interrupted = was_interrupted
         rollouts = (fault for fault in self.plan.faults if fault.kind is Scenario.ROLLOUT)
         self._repairer.rolled_out = {target for fault in rollouts for target in fault.targets}
@@ -228,7 +235,7 @@ class PlanRun:
         return ""
 
     def _try_fault(self, fault: PlannedFault, on_start: FaultCallback, on_result: FaultCallback) -> bool:
-        """Run a fault and return True, unless some of its subjects can't be measured. Those are given up."""
+        """Run a fault and return True. If some subjects can't be measured, give them up, replan and return False."""
         on_start(fault)
         try:
             self._run_fault(fault)
@@ -249,7 +256,7 @@ class PlanRun:
             self._plan_again(self._latest.fault)
 
     def _suspect_late_damage(self) -> bool:
-        """Add what has broken since it recovered from a fault, and return whether anything has."""
+        """Record a sighting for each service that recovered from a fault and broke later. Return True if any did."""
         self._set_aside_degraded(self._changed_by_others())
         self._traffic.ignored.update(self._degraded)
         late = list(self._late_damage.sightings(self.application))
@@ -294,8 +301,13 @@ class PlanRun:
         return set(application.services) if fault.hits_nodes else application.affected(fault)
 
     def _plan_again(self, latest: PlannedFault) -> None:
+        """Make a new plan for the pending subjects after the fault `latest`.
+
+        The cluster is estimated again only after a silence or a fault on nodes, and before a fault on nodes. Other
+        faults change little except the placement of pods, which matters only to faults on nodes.
+        """
         self._replanner.separate(self.findings.weaknesses.alone)
-        is_stale = latest.kind is Stage.SILENT or latest.hits_nodes  # other faults change little but the placement
+        is_stale = latest.kind is Stage.SILENT or latest.hits_nodes
         if not is_stale:
             self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.weaknesses.suspected)
         if is_stale or (self.plan.faults and self.plan.faults[0].hits_nodes):
@@ -304,8 +316,11 @@ class PlanRun:
 
     def untested(self, stop_reason: str) -> list[Untested]:
         """Return the subjects without a result. `stop_reason` applies to those that the plan still has."""
-        left_out = {each.subject: each for each in self.plan.untested}
-        pending = [left_out.get(each) or Untested(each, Omission.NOT_MEASURED, stop_reason) for each in self._pending()]
+        left_out = {omitted.subject: omitted for omitted in self.plan.untested}
+        pending = [
+            left_out.get(subject) or Untested(subject, Omission.NOT_MEASURED, stop_reason)
+            for subject in self._pending()
+        ]
         if self.observations and (not self.scope.columns or "dependency" in self.scope.columns):
             declared = self.settings.load_profile().dependencies
             pending += unknown_calls(self.estimates.application, self.observations, declared)
@@ -313,10 +328,10 @@ class PlanRun:
         failed_before = {subject for subject, result in earlier.items() if result.verdict is FAIL}
         unmeasured = [omission for subject, omission in self.findings.unmeasured.items() if self.scope.selects(subject)]
         return [
-            Untested(each.subject, Omission.NOT_MEASURED, f"it failed in an earlier run, and {each.reason}")
-            if each.subject in failed_before and each.omission is Omission.NO_TIME
-            else each
-            for each in (*unmeasured, *pending)
+            Untested(omitted.subject, Omission.NOT_MEASURED, f"it failed in an earlier run, and {omitted.reason}")
+            if omitted.subject in failed_before and omitted.omission is Omission.NO_TIME
+            else omitted
+            for omitted in (*unmeasured, *pending)
         ]
 
     def _check_probed_services(self) -> None:
@@ -350,10 +365,16 @@ class PlanRun:
         return self.findings.pending(self.scope.subjects(self.application))
 
     def _run_fault(self, fault: PlannedFault) -> None:
+        """Run one fault, judge it, save its history, and update the findings and the timing estimates.
+
+        If the fault repeats earlier sightings, it is held and watched for as long as those sightings need.
+        """
         application = self.application
         offered = peak_load.offer(self.estimates, fault, self.settings)
-        suspected = [each for subject in fault.subjects for each in self.findings.weaknesses.suspected.get(subject, ())]
-        hold_s = min(max((each.hold_s for each in suspected), default=0.0), self._replanner.remaining_s)
+        suspected = [
+            sighting for subject in fault.subjects for sighting in self.findings.weaknesses.suspected.get(subject, ())
+        ]
+        hold_s = min(max((sighting.hold_s for sighting in suspected), default=0.0), self._replanner.remaining_s)
         fault = dataclasses.replace(fault, recovery_s=max(fault.recovery_s, hold_s))
         started = time.monotonic()
         blocks, trial = self._executor.run(
@@ -361,8 +382,8 @@ class PlanRun:
             fault,
             offered.settings,
             remaining_s=inf if fault.is_required else self._replanner.remaining_s,
-            long_baseline=any(each.is_faint for each in suspected),
-            watch_s=max((each.watch_s for each in suspected), default=0.0),
+            long_baseline=any(sighting.is_faint for sighting in suspected),
+            watch_s=max((sighting.watch_s for sighting in suspected), default=0.0),
         )
         history = self._latest = FaultHistory(
             application=application,
@@ -393,7 +414,10 @@ class PlanRun:
         grafana.annotate_and_report(self.settings, results[-1])
 
     def _outcome(self, fault: PlannedFault, results: Sequence[Result], known: int) -> str:
-        """Describe the latest fault, before which `known` weaknesses were confirmed."""
+        """Describe the result of the latest fault for the progress output.
+
+        `known` is the number of weaknesses that were confirmed before this fault.
+        """
         confirmed = self.findings.weaknesses.confirmed
 
         def name(weakness: Weakness) -> str:
@@ -404,7 +428,9 @@ class PlanRun:
             own = (weakness for weakness in shown if not self.findings.weaknesses.is_explained(weakness, by=confirmed))
             return ", ".join(dict.fromkeys(map(name, own)))  # a shared fault has a suspicion for each target
 
-        suspected = (each.weakness for sightings in self.findings.weaknesses.suspected.values() for each in sightings)
+        suspected = (
+            sighting.weakness for sightings in self.findings.weaknesses.suspected.values() for sighting in sightings
+        )
         new, earlier = confirmed[known:], confirmed[:known]
         shown = {
             "confirmed": shown_now(weakness for weakness in new if not weakness.is_advice),
@@ -417,14 +443,17 @@ class PlanRun:
             return "; ".join(f"{state}: {names}" for state, names in shown.items() if names)
         if results[-1].verdict is not PASS:
             return f"{results[-1].verdict}: {bare_reason(results[-1])}"
-        omitted = [self.findings.unmeasured[each] for each in fault.subjects if each in self.findings.unmeasured]
+        omitted = [
+            self.findings.unmeasured[subject] for subject in fault.subjects if subject in self.findings.unmeasured
+        ]
         if omitted:
             return f"not tested: {omitted[0].subject}: {omitted[0].reason}"
-        own = (each for each in results[-1].targets if each.kind in ("app", CALLER_KIND, TRAFFIC_KIND))
-        outage_s = max((each.affected_s for each in own), default=0.0)
+        own = (target for target in results[-1].targets if target.kind in ("app", CALLER_KIND, TRAFFIC_KIND))
+        outage_s = max((target.affected_s for target in own), default=0.0)
         return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
 
     def _complete(self, application: Application, sighting: Sighting) -> Weakness:
+        """Return the weakness of a confirmed sighting, with a description of its fault and a test that shows it."""
         weakness = sighting.weakness
         return replace(
             weakness,

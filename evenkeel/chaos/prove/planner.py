@@ -25,9 +25,9 @@ class Constraints:
     refused: Mapping[Aim, tuple[Omission, str]] = field(default_factory=dict)
     unavailable: Mapping[Kind, str] = field(default_factory=dict)  # why the cluster has no such fault
     alone: Collection[Subject] = ()  # these must not share a fault
-    first: Collection[Subject] = ()
+    first: Collection[Subject] = ()  # their faults are repetitions, which come first
     required: Collection[Kind] = ()  # a repetition of such a fault is outside the time limit
-    due: Collection[Kind] = ()  # and so is one fault of each of these
+    due: Collection[Kind] = ()  # one fault of each of these kinds is outside the time limit
     slowdowns: Mapping[Kind, float] = field(default_factory=dict)  # measured over estimated duration
     results: Mapping[Subject, Tested] = field(default_factory=dict)  # of earlier runs, and not expired
 
@@ -99,7 +99,10 @@ def _options(
 
 
 def _awaits_repair(application: Application, name: str) -> bool:
-    """Return whether a part of the application is broken. A workload without a Service or a known call is no part."""
+    """Return whether a service is down or degraded, and belongs to the application.
+
+    A workload that has neither a Service nor a known call is not considered a part of the application.
+    """
     service = application.services.get(name)
     if service is None or not (service.row.down_reason or service.degraded_reason):
         return False

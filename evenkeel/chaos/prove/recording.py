@@ -17,7 +17,10 @@ from evenkeel.report.writer import Header, RunWriter
 
 
 def earlier_results(snapshot: Snapshot, settings: Settings) -> list[Tested]:
-    """Return what the runs beside this one have tested on the same cluster, also those that were interrupted."""
+    """Return the subjects that earlier runs in the same base directory have tested on the same cluster.
+
+    Interrupted runs count too.
+    """
     directory = Path(settings.run_directory).absolute()
     base = directory.parent if settings.run_directory and runs.is_run_directory(directory) else runs.base_directory()
     cluster = msgspec.convert(snapshot.cluster, model.Cluster)
@@ -29,7 +32,8 @@ def earlier_results(snapshot: Snapshot, settings: Settings) -> list[Tested]:
         and header.cluster.environment == settings.environment
         and header.started <= model.timestamp()
         for tested in header.plan.tested
-        # A new installation may have other code under the same image tag. These faults show most, and take least.
+        # A new installation may have other code under the same image tag. So results of rollouts and pod losses are not
+        # reused in an environment: these faults find the most, and take the least time.
         if not (settings.environment and tested.subject.scenario in (Scenario.ROLLOUT, Scenario.POD))
     ]
 

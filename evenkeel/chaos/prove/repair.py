@@ -22,18 +22,23 @@ from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.kube.clusters.cluster import ClusterError
 
 CURE_TIMEOUT_S = 20.0
-EXPECTED_LOSSES = 5  # a sample that should have so many losses has none in under 1% of all cases
+# A sample of new work is large enough to expect this many losses. It then has none by chance in under 1% of all cases.
+EXPECTED_LOSSES = 5
 LOST_BY_RESTART = "a healthy service had to be restarted, which may itself have lost the work"
 STALLED = "none has been done since an earlier fault"
 
 
 @dataclass
 class Repairer:
-    """Knows what is broken, and tries to cure it. Pods are deleted gracefully, and one at a time for each workload."""
+    """Tracks the broken services and journeys, and restarts services to cure them.
+
+    Pods are deleted gracefully, and one at a time for each workload. A healthy service is tried as a cure only if the
+    plan includes a rollout of that service anyway.
+    """
 
     settings: Settings
     traffic: Traffic
-    has_time: Callable[[], bool] = lambda: True  # to search for a cure
+    has_time: Callable[[], bool] = lambda: True  # whether the run has time left to search for a cure
     was_interrupted: Callable[[], bool] = lambda: False
     rolled_out: Collection[str] = ()  # the plan replaces their pods anyway, so they may be restarted while healthy
     broken: set[str] = field(default_factory=set)  # the services that nothing could cure, so that nobody waits for them
@@ -45,10 +50,10 @@ class Repairer:
     undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
     _tried: set[str] = field(default_factory=set)  # the healthy services that were restarted after the latest fault
     _searched_in_vain: set[str] = field(default_factory=set)  # the journeys for which every restart was tried
-    _no_correction: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # a caller, and what it had lost
+    _no_correction: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # restarts that fixed no work
 
     def note_baseline(self, requests: Collection[Requests]) -> None:
-        """Count as broken what fails before a fault, and no longer what has recovered."""
+        """Before a fault, mark the failing services as broken, and unmark those that have recovered."""
         self._note_journeys(requests)
         failing = {client.service for client in requests if client.is_failing and not client.journey}
         self.broken = failing | (self.broken & self.traffic.unready())
@@ -66,7 +71,11 @@ class Repairer:
         } | self.stalled
 
     def after(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
-        """Repair what a fault has broken, and return its trial with what has helped, and with the journeys' work."""
+        """Restart what a fault has left broken, and check the journeys' work. Return the trial with the results.
+
+        The failing services are restarted first. If some stay broken, their dependencies are restarted in turn, unless
+        the cluster is overloaded. The journeys are repaired last.
+        """
         progress.report("checking the work, and repairing any damage")
         traffic, affected = self.traffic, application.affected(trial.fault)
         self._tried.clear()
@@ -77,13 +86,13 @@ class Repairer:
         stuck = set() if is_overloaded else affected & {*trial.failing} & traffic.failing()
         restarts = self._restart_dependencies(application, stuck, trial.restarted)
         cured_by = {service: name for name, services in restarts.items() for service in services}
-        self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # any other is late damage
+        self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # the rest is late damage
         incurable = sorted(name for name in self.broken if trial.restarted.get(name) is False)
         trial = replace(trial, cured_by=cured_by, incurable=incurable)
         return self._after_services(application, trial, is_overloaded=is_overloaded)
 
     def _after_services(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
-        """Repair the journeys, and check their work."""
+        """Repair the failing journeys, check the work of all journeys, and return the trial with the results."""
         revived, dead = ({}, set[str]()) if is_overloaded else self._revive(application, trial)
         restarted_healthy = set(self._tried)  # each may have lost work of the journeys that need it
         # A journey may have had nothing accepted during the fault. Only new work shows that its worker is stuck.
@@ -111,14 +120,15 @@ class Repairer:
     def restart(
         self, application: Application, failing: Collection[str], known: Collection[str] = ()
     ) -> dict[str, bool]:
-        """Restart the failing services, those that they call first.
+        """Restart the failing services, dependencies before their callers. Return whether each restart has helped.
 
-        Return whether it has helped, for each one that needed it. The `known` ones are restarted in any case.
+        A caller that recovers together with its dependency is not restarted, and is not in the result. `known` has
+        services that are known not to recover, which are treated as failing from the start.
         """
         traffic = self.traffic
         helped: dict[str, bool] = {}
         left, tried = {*failing, *known}, set[str]()
-        while roots := [each for each in sorted(left - tried) if application.is_root(each, left)]:
+        while roots := [name for name in sorted(left - tried) if application.is_root(name, left)]:
             tried.update(roots)
             progress.record(f"restarting what does not recover by itself: {', '.join(roots)}")
             restarted = run_concurrently(partial(self._restart, application), roots)
@@ -134,7 +144,11 @@ class Repairer:
     def _restart_dependencies(
         self, application: Application, stuck: set[str], restarted: Collection[str]
     ) -> dict[str, set[str]]:
-        """Restart the stuck services and what they call, one after another. Return whom each attempt has cured."""
+        """Restart the `stuck` services and their dependencies one by one, until none is stuck any more.
+
+        The services in `restarted` are skipped. Return, for each service that was tried, the services that its restart
+        has cured.
+        """
         cured: dict[str, set[str]] = {}
         roots = [name for name in stuck if application.is_root(name, stuck)]
         for name in self._candidates(application.nearest_first(roots), {*restarted, *application.failing}):
@@ -149,12 +163,18 @@ class Repairer:
     def _settle(
         self, application: Application, trial: Trial, until: float
     ) -> tuple[dict[str, Settlement], dict[str, str]]:
-        """Return what has become of each journey's work `until` then, and whose restart has resumed a stalled one."""
+        """Check the work that was accepted up to the time `until`, and try to cure the journeys that keep losing work.
+
+        Return two mappings by the name of a journey: the result of the check, and the service whose restart made the
+        journey's work succeed again.
+        """
         # No fault hits the services of a stalled journey any more, if they are known.
         work = {name: Settlement(0, 0, STALLED) for name in self.stalled if not self.traffic.entries(name)}
         work |= self.traffic.settle(until, {*self.stalled, *self.traffic.given_up})
-        losing = {name: each for name, each in work.items() if each.lost and not each.problem}
-        samples = {name: ceil(EXPECTED_LOSSES * each.accepted / each.lost) for name, each in losing.items()}
+        losing = {name: settlement for name, settlement in work.items() if settlement.lost and not settlement.problem}
+        samples = {
+            name: ceil(EXPECTED_LOSSES * settlement.accepted / settlement.lost) for name, settlement in losing.items()
+        }
         # The sample's work stays, so that the next fault has something stored that it can lose.
         self.undisturbed_since = max(self.undisturbed_since, time.monotonic() if losing else trial.healthy)
 
@@ -169,7 +189,11 @@ class Repairer:
         return work, resumed
 
     def _correct(self, application: Application, trial: Trial, losing: set[str], until: float) -> dict[str, str]:
-        """Return, by journey, the caller whose restart makes the failed checks hold, as if its cache was stale."""
+        """Restart callers of the fault's targets, to see whether the failed checks of the `losing` journeys then pass.
+
+        If they pass, the work was not lost, and the caller only had stale state such as a cache. Return, for each such
+        journey, the caller whose restart has helped.
+        """
         corrected: dict[str, str] = {}
         hit = {name for target in trial.fault.targets for name in application.origins(trial.fault, target)}
         callers = sorted(_curable(application, trial.fault) - hit)
@@ -203,7 +227,11 @@ class Repairer:
     def _search_cure(
         self, application: Application, trial: Trial, broken: set[str], still_broken: Callable[[set[str]], set[str]]
     ) -> tuple[dict[str, str], set[str]]:
-        """Restart one service after another. Return whose restart has cured each journey, and the other journeys."""
+        """Restart one service after another until the `broken` journeys work again.
+
+        `still_broken` returns those of the given journeys that don't work yet. Return the service that has cured each
+        journey, and the journeys that remain broken.
+        """
         cured: dict[str, str] = {}
         entries = [self.traffic.entries(journey) for journey in broken]
         earlier = {self.cures[journey] for journey in broken if journey in self.cures}
@@ -226,7 +254,10 @@ class Repairer:
     def _candidates(
         self, names: Iterable[str], spared: Collection[str], unhealthy: Collection[str] = ()
     ) -> Iterator[str]:
-        """Yield the services that may be restarted until the deadline. A healthy one must be rolled out anyway."""
+        """Yield those of `names` that may be restarted, for as long as the run has time.
+
+        A service may be restarted if it is `unhealthy` or the plan rolls it out anyway, unless it is `spared`.
+        """
         for name in names:
             if (name in self.rolled_out or name in unhealthy) and name not in spared and self.has_time():
                 yield name
@@ -237,9 +268,10 @@ class Repairer:
         self._tried.add(name)
         callers = [call.caller for call in application.calls if call.breaks_caller and call.dependency == name]
         testable = [caller for caller in callers if not application.services[caller].unsupported_reason]
-        return all(self._restart(application, each) for each in (name, *testable))
+        return all(self._restart(application, service) for service in (name, *testable))
 
     def _restart(self, application: Application, name: str) -> bool:
+        """Restart the pods of one service. Return False if that failed or the run was interrupted."""
         self.restarted.add(name)
         try:
             health.restart(self.settings, application.services[name].app, self.was_interrupted)
@@ -254,10 +286,11 @@ class Repairer:
 def _possible_cures(
     application: Application, fault: PlannedFault, entries: Sequence[Collection[str]], earlier: Collection[str]
 ) -> list[str]:
-    """Return the services whose restart may cure the journeys with these entries, the likeliest first.
+    """Return the services whose restart may cure some broken journeys, the likeliest first.
 
-    The first have cured them `earlier`. The last are callers that the fault should not have disturbed, such as a
-    worker that has become stuck late.
+    `entries` has the entry services of each journey. The services in `earlier`, which have cured these journeys before,
+    come first. Among the rest, workers precede workloads with a Service. Last come the callers that the fault should
+    not have disturbed, such as a worker that got stuck late after an earlier fault.
     """
     curable = _curable(application, fault)
     disturbed = {name for name in curable if any(application.may_need(known, [name]) for known in entries)}
@@ -271,7 +304,11 @@ def _possible_cures(
 
 
 def _curable(application: Application, fault: PlannedFault) -> set[str]:
-    """Return the services that a restart may cure: the disturbed clients and targets, unless they were replaced."""
+    """Return the services that a restart may cure after this fault.
+
+    These are the affected services that call another service, and the targets of a fault on the service itself. A
+    target whose pods the fault has already replaced is left out.
+    """
     replaced = fault.targets if fault.procedure.replaces_pods else ()
     targets = fault.targets if fault.procedure.hits is Hits.ITSELF else ()
     return (application.affected(fault) & _callers(application)).union(targets).difference(replaced)

@@ -42,9 +42,11 @@ def is_repeated_by_rollback(application: Application, trial: Trial, sighting: Si
 
 
 def _longest_success_s(trial: Trial, requests: Requests) -> float:
+    """Return the longest time in the trial, in seconds, in which no call of this client failed."""
     times = sorted([trial.injected, *(call.start for call in trial.failures(requests)), trial.ended])
     return max(end - start for start, end in pairwise(times))
 
 
 def _since(requests: Requests, start: float) -> Requests:
+    """Return the client with only the calls that began at or after `start`."""
     return replace(requests, history=structs.replace(requests.history, calls=requests.started_between(start, inf)))

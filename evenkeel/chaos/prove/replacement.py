@@ -24,13 +24,21 @@ class Replacement:
     service: str
 
     def after_start_s(self, call: Call) -> float:
-        """Return for how long the newest new pod that was Ready throughout a call had been so; infinite without one."""
+        """Return the seconds from a new pod becoming Ready to the start of a call.
+
+        Only the new pods that were Ready throughout the call count, and of those the one that became Ready last. The
+        result is infinite if there is no such pod.
+        """
         new = (pod for pod in self.trial.new_pods(self.service) if pod.ready)
         serving = (pod for pod in new if pod.ready[0] <= call.start and call.end < min([pod.deleted, *pod.unready]))
         return call.start - max((pod.ready[0] for pod in serving), default=-inf)
 
     def failed_on_new_pod(self, requests: Requests) -> list[Call]:
-        """Return the failures that only a new, Ready pod can have caused."""
+        """Return the client's failures that only a new, Ready pod can have caused.
+
+        Only a stateless probe of this service can show that. Its failures must begin soon after the pod became Ready,
+        and a failure that may have reached a stopping pod is left out.
+        """
         if requests.service != self.service or requests.target is None or not requests.is_stateless:
             return []
         # An address that a resolver has cached, or that no longer exists, is not the new pod's doing.
@@ -66,6 +74,12 @@ class Replacement:
         return not is_late and any(self._is_cut_by(pod, requests, call) for pod in self._stopped)
 
     def _is_cut_by(self, pod: PodLife, requests: Requests, call: Call) -> bool:
+        """Return whether the shutdown of `pod` fits the time and the kind of a failed call.
+
+        A call through another service must have failed at about the time of the pod's exit. A call on a reused
+        connection may fail at any time while the pod stops. A call on a new connection must have been in flight at the
+        deletion, or have got no response just after it.
+        """
         is_stopping = pod.deleted <= call.end and call.start <= pod.exited
         if requests.service != self.service:
             return is_stopping and pod.exited - EXIT_REPORT_S <= call.end <= pod.exited + PROPAGATION_S
@@ -80,4 +94,5 @@ class Replacement:
 
 
 def _may_have_reached(pod: PodLife, call: Call) -> bool:
+    """Return whether a call overlaps the time between the pod's deletion and its removal from all proxies."""
     return call.start <= pod.deleted + PROPAGATION_S and call.end >= pod.deleted

@@ -14,7 +14,7 @@ from evenkeel.chaos.prove.model import Aim, Application, Kind, Plan, PlannedFaul
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.urgency import current_results
 
-NODES = ""  # among the names of services
+NODES = ""  # stands for the nodes in a set of service names
 
 
 class Replanner:
@@ -53,7 +53,10 @@ class Replanner:
         checked: int | None = None,
         first: Collection[Subject] = (),
     ) -> Plan:
-        """Return a plan that begins with `first`. Its first `checked` faults, or all, pass a dry run. This only reads.
+        """Return a plan for `subjects`, in which the faults of the subjects in `first` come first. This only reads.
+
+        The first `checked` faults, or all faults if it is None, get a dry run. If a dry run is refused, the plan is
+        made again without the refused targets.
 
         Raises:
             ClusterError: The cluster can't be read.
@@ -75,14 +78,19 @@ class Replanner:
             )
             plan = make_plan(application, subjects, constraints)
             unchecked = [fault for fault in plan.faults[:checked] if tuple(fault.aims) not in self._dry_runs]
-            refused = next((each for each in plan.faults[:checked] if self.dry_run(application, each).refusals), None)
+            refused = next(
+                (fault for fault in plan.faults[:checked] if self.dry_run(application, fault).refusals), None
+            )
             if refused is not None:
                 self._avoid(application, refused)
             elif not unchecked:  # otherwise the dry runs have used up some of the time
                 return plan
 
     def _exclude_unavailable_scenarios(self, application: Application, subjects: Collection[Subject]) -> None:
-        """Exclude what this cluster does not offer, so that more time is not suggested as the remedy for it."""
+        """Mark the kinds of fault that this cluster or account can't run as unavailable, by one dry run of each kind.
+
+        Otherwise their subjects could be reported as left out for lack of time, although more time would not help.
+        """
         faults = make_plan(application, subjects, Constraints(unavailable=self.unavailable)).faults
         for kind, fault in {fault.kind: fault for fault in reversed(faults)}.items():
             dry_run = self.dry_run(application, fault)
@@ -109,7 +117,11 @@ class Replanner:
         return self._dry_runs[aims]
 
     def _avoid(self, application: Application, fault: PlannedFault) -> None:
-        """Exclude the targets that are refused by themselves. If none is, the subjects no longer share a fault."""
+        """Keep a refused fault out of later plans.
+
+        Each target gets a dry run of its own, and is excluded if that is refused. If every target is accepted alone,
+        the subjects get separate faults instead.
+        """
         accepted = True
         for aim in fault.aims:
             subjects = fault.subjects_of(aim.target)
@@ -133,7 +145,10 @@ class Replanner:
         self._deadline += seconds
 
     def learn_from(self, fault: PlannedFault, seconds: float | None) -> None:
-        """Note that `fault` has run and may have moved pods. It took `seconds`; None if that was untypical."""
+        """Update the duration estimates after a fault, and forget the dry runs, because pods may have moved.
+
+        `seconds` is how long the fault took, or None if that is not typical of its kind.
+        """
         if seconds is not None:
             slowdown = self._slowdowns.get(fault.kind, 1.0)
             self._slowdowns[fault.kind] = max(1.0, slowdown * seconds / fault.seconds)

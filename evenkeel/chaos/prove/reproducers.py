@@ -53,10 +53,11 @@ def file_name(application: Application, weakness: Weakness) -> str:
 
 
 def _name(application: Application, weakness: Weakness) -> str:
-    names = [each for each in (weakness.service, weakness.kind, weakness.dependency) if each]
+    """Return the name of the test function and its file, such as `test_web_missing_timeout_db`."""
+    names = [name for name in (weakness.service, weakness.kind, weakness.dependency) if name]
     known = {*application.services, *(call.dependency for call in application.calls)}
-    if len({each.rpartition("/")[2] for each in known}) == len(known):  # no name needs its namespace
-        names = [each.rpartition("/")[2] for each in names]
+    if len({name.rpartition("/")[2] for name in known}) == len(known):  # no name needs its namespace
+        names = [name.rpartition("/")[2] for name in names]
     return re.sub(r"\W", "_", "_".join(["test", *names]), flags=re.ASCII)
 
 
@@ -70,7 +71,10 @@ def pytest_command(settings: Settings, path: str) -> str:
 
 
 def _command(settings: Settings, file: str) -> str:
-    """An environment's cluster is deleted after the run, so its test needs a new one."""
+    """Return the command that runs the test `file`.
+
+    The cluster of an environment is deleted after the run, so the command for an environment creates a new cluster.
+    """
     if not settings.environment:
         return pytest_command(settings, Path(file).name)
     path = relative_path(str(Path(settings.run_directory, file)))
@@ -90,7 +94,9 @@ def source(application: Application, sighting: Sighting, settings: Settings) -> 
     imports += f"from evenkeel.testing import {', '.join(['Chaos', *waits])}"
     paragraphs = (describe_weakness(weakness), f"Measured: {weakness.evidence}. {remedy(weakness)}")
     return _TEMPLATE.format(
-        description="\n\n".join(fill(_in_docstring(each), WIDTH, break_on_hyphens=False) for each in paragraphs),
+        description="\n\n".join(
+            fill(_in_docstring(paragraph), WIDTH, break_on_hyphens=False) for paragraph in paragraphs
+        ),
         command=_in_docstring(_command(settings, file_name(application, weakness))),
         imports=imports,
         name=_name(application, weakness),
@@ -99,11 +105,12 @@ def source(application: Application, sighting: Sighting, settings: Settings) -> 
 
 
 def _in_docstring(text: str) -> str:
-    """An application's errors are untrusted, and must not become code."""
+    """Return text that is safe inside a docstring. An application's errors are untrusted, and must not become code."""
     return re.sub(r"[^ -~]", " ", text).replace("\\", "/").replace('"', "'")
 
 
 def _call(function: str, *values: object, **named: object) -> str:
+    """Return the code of a call to a method of the `chaos` fixture. Keyword arguments that are empty are left out."""
     given = {name: value for name, value in named.items() if value != ""}
     arguments = [*map(_literal, values), *(f"{name}={_literal(value)}" for name, value in given.items())]
     return f"chaos.{function}({', '.join(arguments)})"
@@ -128,17 +135,20 @@ def _indented(lines: list[str]) -> list[str]:
 
 
 def _app(service: Service) -> str:
+    """Return the text by which a test names the service in an `app` argument."""
     app = service.app
     return f"service/{service.row.name}" if app.is_custom and app.service else app.argument
 
 
 def _body(application: Application, sighting: Sighting, settings: Settings) -> list[str]:
+    """Return the lines of the test function. They are built from the inside out: assertions, fault, then clients."""
     if sighting.weakness.kind is Kind.LIMIT_EXCEEDED and sighting.requests is None:
         hit = application.services[sighting.subject.service]
         return [_call("assert_survives", PROCEDURES[sighting.subject.kind].fault, app=_app(hit))]
     within, after = _assertions(application, sighting)
     lines = _steps(application, sighting, within)
-    lines += [f"time.sleep({sighting.watch_s:.0f})  # the damage shows late"] if sighting.watch_s else []
+    if sighting.watch_s:
+        lines += [f"time.sleep({sighting.watch_s:.0f})  # the damage shows late"]
     lines += after
     if sighting.is_faint and sighting.weakness.kind in _RACES and sighting.subject.scenario is Scenario.ROLLOUT:
         lines = [f"for _ in range({RACE_ROUNDS}):  # one rollout may not show this rare failure", *_indented(lines)]
@@ -153,6 +163,10 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
 
 
 def _with_client(application: Application, sighting: Sighting, settings: Settings, lines: list[str]) -> list[str]:
+    """Return `lines` inside a `with` statement that runs the client which has shown the weakness.
+
+    If no client has shown it, the service is probed only if the fault needs requests to have an effect.
+    """
     requests = sighting.requests
     if requests is None:
         service = application.services[sighting.weakness.service]
@@ -173,14 +187,20 @@ def _with_client(application: Application, sighting: Sighting, settings: Setting
 
 
 def _journeys(sighting: Sighting) -> dict[str, str]:
-    """Return a variable for each journey that the test needs. Without a client that has shown it, it needs all."""
+    """Return a variable name for each journey that the test must run, by the journey's PATH::NAME.
+
+    If a client has shown the weakness, the test needs only the journeys that had a burst. Otherwise it needs all
+    journeys that may reach the target.
+    """
     own = sighting.requests.journey if sighting.requests else ""
     needed = sighting.bursts if sighting.requests else sighting.journeys
-    return {reference: CLIENT if reference == own else f"journey_{n}" for n, reference in enumerate(needed, 1)}
+    return {
+        reference: CLIENT if reference == own else f"journey_{number}" for number, reference in enumerate(needed, 1)
+    }
 
 
 def _is_restart_of_other(sighting: Sighting) -> bool:
-    """Return whether containers have restarted that the fault's block does not follow."""
+    """Return whether the weakness is about container restarts that the test's `fault.restarts` would not count."""
     subject = sighting.subject
     is_followed = sighting.weakness.service == subject.service and subject.stage is not Stage.GONE
     return sighting.weakness.kind in _RESTARTS and not is_followed
@@ -190,12 +210,13 @@ def _steps(application: Application, sighting: Sighting, within: list[str]) -> l
     """Return the steps of the scenario as code. Each `with` statement encloses all later steps, and then `within`."""
     lines = within
     for step in reversed(PROCEDURES[sighting.subject.kind].steps):
-        if not (step is Step.AWAIT_RECOVERY and within):  # which says itself what it waits for
+        if not (step is Step.AWAIT_RECOVERY and within):  # `within` has its own waits
             lines = _step(application, sighting, step, lines)
     return lines
 
 
 def _step(application: Application, sighting: Sighting, step: Step, rest: list[str]) -> list[str]:
+    """Return the code for one step of the scenario, followed by or enclosing the lines `rest`."""
     subject = sighting.subject
     service = application.services[subject.service]
     bursts = [f"{name}.burst()" for reference, name in _journeys(sighting).items() if reference in sighting.bursts]
@@ -234,6 +255,7 @@ def _step(application: Application, sighting: Sighting, step: Step, rest: list[s
 
 
 def _fault(application: Application, subject: Subject, **options: bool) -> str:
+    """Return the code of the `chaos.fault(...)` call that injects the subject's fault."""
     procedure = PROCEDURES[subject.kind]
     service = application.services[subject.service]
     if procedure.hits is Hits.CALL:
@@ -247,6 +269,7 @@ def _fault(application: Application, subject: Subject, **options: bool) -> str:
 
 
 def _hold_s(sighting: Sighting, caller: Service) -> float:
+    """Return for how many seconds the test keeps a fault on calls in place."""
     kind = sighting.weakness.kind
     if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK) and sighting.subject.stage is Stage.SILENT:
         return durations.MIN_HOLD_S  # later requests may queue behind calls that do time out
@@ -255,7 +278,11 @@ def _hold_s(sighting: Sighting, caller: Service) -> float:
 
 
 def _recovery(fault: Scenario | Stage, service: Service) -> str:
-    """The test is about requests, so it must not fail for a slow start, or for the fix that makes one slower."""
+    """Return the line that waits for the recovery of the pods.
+
+    A rollout or pod loss gets a generous timeout. The test is about requests, so it must not fail because pods start
+    slowly, or because the fix makes them start more slowly.
+    """
     if fault not in (Scenario.POD, Scenario.ROLLOUT):
         return "fault.wait_for_recovery()"
     within_s = max(MIN_RECOVERY_TIMEOUT_S, service.replicas * durations.start_timeout_s(service))

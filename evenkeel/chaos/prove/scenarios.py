@@ -26,17 +26,17 @@ class Hits(Enum):
 class Step(Enum):
     """One thing that is done in a scenario. What a step begins lasts until the last step has ended."""
 
-    DOUBLE_REQUESTS = auto()
+    DOUBLE_REQUESTS = auto()  # send twice as many real requests to the services under test
     INJECT = auto()
-    INJECT_IN_BURST = auto()  # so that the fault meets work in flight
-    INJECT_WITHOUT_DEPENDENCY = auto()  # whose Service loses its endpoints first
-    BURST = auto()  # the journeys make further calls, which overlap
-    PAUSE = auto()  # counted from the start of the injection, because a filter's time runs while it is being proven
-    HOLD = auto()  # counted from the end of the injection
-    REFUSE = auto()  # calls fail at once instead of waiting, which shows the requests that can do without them
-    AWAIT_RECOVERY = auto()  # of the pods
-    AWAIT_RESPONSES = auto()  # no more are lost, so requests must succeed again
-    AWAIT_QUIET = auto()  # the rollback could otherwise end an outage, or prolong it with one of its own
+    INJECT_IN_BURST = auto()  # start a burst and then inject, so that the fault meets work in flight
+    INJECT_WITHOUT_DEPENDENCY = auto()  # remove the endpoints of the dependency's Service, and then inject
+    BURST = auto()  # let the journeys make additional calls, which overlap
+    PAUSE = auto()  # wait until `PAUSE_S` after the injection began, since a filter's timer runs while it is proven
+    HOLD = auto()  # keep the fault in place for its planned time, counted from the end of the injection
+    REFUSE = auto()  # refuse calls instead of dropping them, which shows the requests that can do without them
+    AWAIT_RECOVERY = auto()  # wait until the pods have recovered
+    AWAIT_RESPONSES = auto()  # wait until requests succeed again, now that no more responses are lost
+    AWAIT_QUIET = auto()  # wait for the end of any outage, which the rollback could otherwise end or prolong
 
 
 @dataclass(frozen=True)
@@ -66,7 +66,8 @@ class Procedure:
         return Step.BURST in self.steps or Step.INJECT_IN_BURST in self.steps
 
 
-JUDGED_BY_SILENCE = (Stage.SLOW, Stage.LOST_RESPONSES)  # which shows the requests that don't need the dependency
+# These stages need the result of an earlier silence, which shows the requests that don't need the dependency.
+JUDGED_BY_SILENCE = (Stage.SLOW, Stage.LOST_RESPONSES)
 PAUSE_S = LOSS_S - 4  # so that some calls of a burst lose a response, and then succeed by a retry
 DNS_HOLD_S = 34.0  # kubeadm lets CoreDNS cache a name for 30 s
 
@@ -122,8 +123,8 @@ PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
         is_about_callers=True,
     ),
 }
-"""The faults in the order of a plan. The simplest fault that shows a weakness makes its test.
+"""The kinds of fault in the order of a plan. Simple ones come first, so that a weakness gets a simple test.
 
-A silence precedes the other faults on a dependency, because it shows which requests need that. Faults on nodes come
-late: the first packs the pods onto the other nodes, so that each later one tests more of them.
+A silence precedes the other faults on a dependency, because it shows which requests need the dependency. Faults on
+nodes come late. The first of them packs the pods onto the other nodes, so that each later one tests more pods.
 """

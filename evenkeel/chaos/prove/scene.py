@@ -1,4 +1,4 @@
-"""The part of a trial that concerns one service, and how its invariants, causes and advice report on it."""
+"""A scene is the part of a trial that concerns one service. Invariants, causes and advice each examine a scene."""
 
 from __future__ import annotations
 
@@ -39,7 +39,11 @@ class Scene:
         return own_clients(self.application, self.trial, self.trial.fault.target_of(self.subject))
 
     def callers(self) -> Iterator[tuple[str, str]]:
-        """Yield each service that calls this one, directly or not, with the service through which it does so."""
+        """Yield a pair (caller, service that it calls) for each direct or indirect caller of the scene's service.
+
+        The second item is the scene's service for a direct caller, and otherwise a service in between. Callers that
+        have a scene of their own in this fault are left out.
+        """
         fault = self.trial.fault
         callers = self.application.callers_of(self.service)
         have_own_scenes = {subject.service for subject in fault.subjects if fault.procedure.is_about_callers}
@@ -56,9 +60,10 @@ class Scene:
         blamed: tuple[str, str] | None = None,
         **fields: Any,
     ) -> Sighting:
-        """Return a weakness of the `blamed` service and dependency, which default to those of the scene.
+        """Return a sighting in this scene. Without an `invariant`, the sighting is advice.
 
-        Without an invariant, it is advice. `fields` are those of `Sighting`.
+        `requests` is the client that has shown it. `blamed` is the pair (service, dependency) of the weakness, and
+        defaults to that of the scene. `fields` override fields of the `Sighting`.
         """
         service, dependency = blamed or (self.service, self.dependency)
         failed = self.trial.failures(requests) if requests else []
@@ -66,7 +71,7 @@ class Scene:
             evidence = f"through {requests.service}, {evidence}"
         workload = self.application.services[service].row.workloads[0]
         fault = self.trial.fault
-        is_of_caller = fault.kind is Stage.GONE  # its target has a subject for each caller
+        is_of_caller = fault.kind is Stage.GONE  # such a fault has one subject for each caller of its target
         journeys = journeys_through(self.application, self.trial, self.service)
         sighting = Sighting(
             weakness=Weakness(kind, service, dependency, evidence, workload, invariant=invariant),
@@ -90,11 +95,11 @@ class Scene:
         """Return the fault's other targets that may have disturbed a service."""
         fault = self.trial.fault
         if fault.kind is Stage.SILENT and service == self.subject.service:
-            return frozenset()  # its callers are cut off from each other
+            return frozenset()  # the callers in a shared silence can't reach each other
         return self.application.suspects(fault, service) - {fault.target_of(self.subject)}
 
     def loses_several(self, service: str) -> bool:
-        """Return whether the disrupted nodes ran more than one of the service and those that it calls."""
+        """Return whether the disrupted nodes ran pods of at least two services among `service` and its dependencies."""
         fault = self.trial.fault
         if not fault.hits_nodes:
             return False
@@ -129,11 +134,13 @@ def scenes(trial: Trial, application: Application) -> Iterator[Scene]:
 def suspects(application: Application, fault: PlannedFault, requests: Requests) -> frozenset[str]:
     """Return the targets of a fault that may have disturbed a client.
 
-    A journey that is not known to need any of them may need each, in a way that nobody knows of.
+    If a journey is not known to need any of the targets, all are returned, because it may have an unknown dependency.
     """
     if requests.service:
         return application.suspects(fault, requests.service)
-    needed = (one for one in fault.targets if application.may_need(requests.entries, application.origins(fault, one)))
+    needed = (
+        target for target in fault.targets if application.may_need(requests.entries, application.origins(fault, target))
+    )
     return frozenset(needed) or frozenset(fault.targets)
 
 
@@ -152,7 +159,10 @@ def own_clients(application: Application, trial: Trial, target: str) -> list[Req
 
 
 def _is_harmed(trial: Trial, bystander: Requests) -> bool:
-    """A single failure of a journey that needs no target is more likely noise than a dependency that nobody knows."""
+    """Return whether a journey that is not known to need the target has lost work, still fails, or failed often.
+
+    A single failure does not count, because it is more likely noise than an unknown dependency.
+    """
     has_lost_work = bystander.name in trial.work and trial.work[bystander.name].lost > 0
     return has_lost_work or bystander.is_failing or trial.has_failed_often(bystander)
 

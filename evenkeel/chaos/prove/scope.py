@@ -79,9 +79,9 @@ class Scope:
             raise UsageError(f"no fault can test {'; '.join(reasons)}")
         subjects = application.subjects()
         choices = dict.fromkeys(
-            [*(each.column for each in subjects), *(["dependency", Stage.DNS.value] if self.namespaces else [])]
+            [*(subject.column for subject in subjects), *(["dependency", Stage.DNS.value] if self.namespaces else [])]
         )
-        aliases = {each.scenario.value for each in subjects if each.scenario is not None}
+        aliases = {subject.scenario.value for subject in subjects if subject.scenario is not None}
         for column in self.columns:
             if column not in choices and column not in aliases:
                 raise UsageError(f"--scenario {column}: choose from {', '.join(choices)}")
@@ -111,7 +111,7 @@ def within_rights(settings: Settings, scope: Scope) -> Settings:
 
 
 def rights_advice(settings: Settings, scope: Scope, application: Application) -> str:
-    """Return the one reason for all that the run may not do, with the remedy. Raises `ClusterError`."""
+    """Return the message for faults that the run has no permission for, with the remedy. Raises `ClusterError`."""
     if scope.service and settings.namespace and _may_leave_namespace(settings):
         return f"this run is confined to {settings.namespace}; leave out -n"
     apps = [service.app for service in application.services.values() if not service.unsupported_reason]

@@ -62,7 +62,11 @@ def tested_by(application: Application, trial: Trial, subject: Subject) -> Itera
 def results(
     application: Application, names: Collection[str], responses: Mapping[str, ServiceResult], tested: Mapping[str, str]
 ) -> list[ServiceResult]:
-    """Return the result of each named service, from its first `responses` and the request that has `tested` it."""
+    """Return a result for each service in `names` or `tested`, sorted by name.
+
+    `responses` says how each service responded before the first fault. `tested` has, for each tested service, the
+    request that has tested it.
+    """
     accepted = application.clients.accepted if application.clients else ()
     found = []
     for name in sorted(application.services.keys() & {*names, *tested}):

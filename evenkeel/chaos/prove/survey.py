@@ -58,7 +58,11 @@ def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespace
 def _daemon_rows(backends: Iterable[Backend], namespaces: Iterable[str], taken: Collection[str]) -> Iterator[Row]:
     """Yield a row without cells for each DaemonSet that no Service selects, because the matrix has none."""
     prefixes = tuple(f"{DAEMON_SET} {name}/" for name in namespaces)
-    for backend in (each for each in backends if each.pods and not each.services and row_name(each) not in taken):
+    for backend in (
+        candidate
+        for candidate in backends
+        if candidate.pods and not candidate.services and row_name(candidate) not in taken
+    ):
         if (reference := backend.workloads[0].reference).startswith(prefixes):
             yield Row(name=row_name(backend), workloads=[reference], probed_as="")
 
@@ -68,34 +72,43 @@ def _names(backend: Backend) -> list[str]:
 
 
 def _service(row: Row, backend: Backend) -> Service:
+    """Return the planner's view of one service, from its row of the failure matrix and its Ready pods."""
     ready = [pod for pod in backend.pods if pod.ready]
     tolerations = [pod.info.spec.tolerations for pod in ready]
     containers = [container for pod in ready for container in pod.info.spec.containers or ()]
-    probes = [probe for each in containers for probe in (each.readiness_probe, each.liveness_probe) if probe]
+    probes = [
+        probe for container in containers for probe in (container.readiness_probe, container.liveness_probe) if probe
+    ]
     admitted = not any(pod.node is not None and pod.node.synthetic for pod in ready)
     volumes = [volume for pod in ready for volume in pod.info.spec.volumes or ()]
     return Service(
         row=row,
         aliases=frozenset(_names(backend)),
-        headless=frozenset("/".join(each.key) for each in backend.services if each.headless),
-        ports=max((len({port.target for port in each.spec.ports or ()}) for each in backend.services), default=0),
+        headless=frozenset("/".join(service.key) for service in backend.services if service.headless),
+        ports=max((len({port.target for port in service.spec.ports or ()}) for service in backend.services), default=0),
         nodes=frozenset(pod.node.name for pod in ready if pod.node is not None),
         replicas=len(ready),
         system=ServiceNames.of(backend).system,
         revision=_revision(backend),
         digest=next((workload_digest(workload.spec) for workload in backend.workloads), ""),
         labels=next((workload.labels for workload in backend.workloads), {}),
-        reads_secrets=any(each.kind is Secret for workload in backend.workloads for each in references(workload)),
+        reads_secrets=any(
+            reference.kind is Secret for workload in backend.workloads for reference in references(workload)
+        ),
         has_data_volume=any(pod.info.claims for pod in ready)
         or any(
             volume.persistent_volume_claim or volume.ephemeral or volume.empty_dir or volume.host_path
             for volume in volumes
         ),
-        probes_s=frozenset(each.period_seconds * each.failure_threshold + each.timeout_seconds for each in probes),
+        probes_s=frozenset(probe.period_seconds * probe.failure_threshold + probe.timeout_seconds for probe in probes),
         start_s=max((min(pod.lifecycle.startup_s, MAX_STARTUP_S) + pod.owner.min_ready_s for pod in ready), default=0),
         stop_s=max((pod.lifecycle.terminates_after_s for pod in ready), default=0.0),
         eviction_s=max(
-            (eviction_delay_s(each, NODE_FAILURE_TAINTS[1], admitted=admitted) for each in tolerations), default=0
+            (
+                eviction_delay_s(pod_tolerations, NODE_FAILURE_TAINTS[1], admitted=admitted)
+                for pod_tolerations in tolerations
+            ),
+            default=0,
         ),
     )
 
@@ -115,27 +128,31 @@ def find_calls(
     known: Collection[Edge],
     measured: Collection[Edge],
 ) -> list[Call]:
-    """Return the calls of `services`: those `written` in manifests or declarations, and others that are `known`.
+    """Return the calls that `services` make, sorted by caller and dependency.
 
-    `measured` has those whose strength a fault has shown, and whose caller has not changed since.
+    `written` has the edges from manifests and declarations, and `known` has those from all sources, including
+    observation. `measured` has the edges whose strength a fault has shown, and whose caller has not changed since.
     """
     names = {f"Service {alias}": name for name, service in services.items() for alias in service.aliases}
     names |= {workload: name for name, service in services.items() for workload in service.row.workloads}
+    # Each `key` below is a pair (caller, dependency). If a call is written as both soft and hard, hard wins.
     as_written = dict(_by_call(names, sorted(written, key=lambda edge: edge.strength is not Strength.SOFT)))
     strengths = {key: edge.strength for key, edge in _by_call(names, measured)}
     edges = list(_by_call(names, [*written, *known, *measured]))
     workloads = {workload for service in services.values() for workload in service.row.workloads}
     to_pods = {key for key, edge in edges if edge.target in workloads}
-    blocked = {key: f"Service {key[1]}" if services[key[1]].row.probed_as else "" for key in to_pods}
-    blocked |= {key: edge.target for key, edge in edges if edge.target not in workloads}
+    fault_references = {key: f"Service {key[1]}" if services[key[1]].row.probed_as else "" for key in to_pods}
+    fault_references |= {key: edge.target for key, edge in edges if edge.target not in workloads}
     routes = {(names.get(edge.target), names.get(edge.source)) for edge in written if edge.external_only}
 
     def is_expected(caller: str, dependency: str) -> bool:
+        """Return whether the caller's need for the dependency is declared, or may be declared in an unread source."""
         if (caller, dependency) in routes or dependency == KUBERNETES_API:
             return True
         if edge := as_written.get((caller, dependency)):
             return edge.strength is not Strength.SOFT
-        return services[caller].reads_secrets or (caller, KUBERNETES_API) in blocked  # either may have its address
+        # The caller may get the dependency's address from a Secret or from the Kubernetes API.
+        return services[caller].reads_secrets or (caller, KUBERNETES_API) in fault_references
 
     return [
         Call(
@@ -146,7 +163,7 @@ def find_calls(
             reference=reference,
             to_pods=key in to_pods,
         )
-        for key, reference in sorted(blocked.items())
+        for key, reference in sorted(fault_references.items())
     ]
 
 

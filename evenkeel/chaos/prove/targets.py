@@ -42,6 +42,7 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
 
 
 def _require_restartable(prerequisite: Service | None) -> None:
+    """Raise `UnsupportedError` unless the prerequisite's container can be restarted without losing its files."""
     if prerequisite is None:
         raise UnsupportedError("the prerequisite has been replaced during the run")
     if prerequisite.unsupported_reason:
@@ -51,6 +52,7 @@ def _require_restartable(prerequisite: Service | None) -> None:
 
 
 def _require_own(application: Application, subject: Subject) -> None:
+    """Raise `UnsupportedError` unless the subject's dependency is a service under test that can be taken away."""
     if subject.dependency in application.prerequisites:
         raise UnsupportedError("a prerequisite is only made silent and slow, and restarted")
     dependency = application.services.get(subject.dependency)
@@ -64,6 +66,11 @@ def _require_own(application: Application, subject: Subject) -> None:
 
 
 def _nodes_or_zones(application: Application, hosts: frozenset[str], cell: Cell) -> list[str]:
+    """Return the nodes or zones whose failure tests a cell. `hosts` are the nodes that run the service's pods.
+
+    The estimate's worst cases are preferred, and among them those that run a pod of the service. Raises
+    `UnsupportedError` if nothing fits.
+    """
     if cell.scenario is Scenario.ZONE:
         kind = "Zone"
         candidates = set(application.zones.values()) - {""}

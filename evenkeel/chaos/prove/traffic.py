@@ -53,7 +53,9 @@ class Traffic:
         cluster = settings.open_cluster()
         self._settings = settings
         self._profile = settings.load_profile()
-        self._services = {name: each for name, each in application.services.items() if not each.unsupported_reason}
+        self._services = {
+            name: service for name, service in application.services.items() if not service.unsupported_reason
+        }
         self._rows = {alias: name for name, service in self._services.items() for alias in service.aliases}
         probed = [service.app for service in self._services.values() if service.app.service]
         self.context = ExperimentContext(cluster, Rest.for_cluster(cluster), probed)
@@ -98,7 +100,9 @@ class Traffic:
             ClusterError: A request to the API failed, or no probe pod starts.
         """
         rest = self.context.rest
-        selectors = {name: workloads.workload(rest, each.app).spec.selector for name, each in self._services.items()}
+        selectors = {
+            name: workloads.workload(rest, service.app).spec.selector for name, service in self._services.items()
+        }
         self._lives = PodLives(selectors)
         self._follower = Follower(rest, self._lives, nodes=False)
         self._stack.callback(self._follower.stop)
@@ -150,6 +154,7 @@ class Traffic:
                     raise locustfile.LocustfileError(users, "it sent nothing to this cluster; use paths, not full URLs")
 
     def _note_responses(self, sent: Sequence[Sent]) -> None:
+        """Record from the first responses which services can be measured, and which probes of the policy fail."""
         allowed = service_requests.allowed_routes(self._profile)
         measured, failed_probes = set(), {}
         for name, service in self._services.items():
@@ -170,13 +175,16 @@ class Traffic:
         )
 
     def _warn_if_blocked(self, sent: Sequence[Sent]) -> None:
+        """Report the services that never responded to a probe pod, with advice about NetworkPolicies."""
         silent = [request.target for request in sent if not (request.has_response or request.target.outside)]
         names = sorted({self._rows.get(target.service, target.service) for target in silent} - self.clients.measured)
-        for placement in placements.candidates(self.context, ())[:1] if names else ():
-            if not startup.network_advice(self.context, placement, silent):  # which the pods' start has shown
-                progress.report(
-                    f"no response from {', '.join(names)}. {network_policy.general_advice(placement.namespace)}"
-                )
+        if not names:
+            return
+        candidates = placements.candidates(self.context, ())
+        # If there is specific advice, it was already shown when the probe pods started.
+        if candidates and not startup.network_advice(self.context, candidates[0], silent):
+            advice = network_policy.general_advice(candidates[0].namespace)
+            progress.report(f"no response from {', '.join(names)}. {advice}")
 
     def dry_run(self) -> str:
         """Return a warning about what may block the probe pods, if anything. Raises `KeptOutError` or `RestError`."""
@@ -196,12 +204,15 @@ class Traffic:
         self._stack.close()
 
     def keep_sending(self, avoided: Collection[str] = ()) -> None:
-        """Replace the probe pods if they are old, silent, or on an `avoided` node. Without another, none runs."""
+        """Start the probe pods, or replace them if they are old, have stopped reporting, or are on an `avoided` node.
+
+        If no other node can run a probe pod, only the probes from outside the cluster are sent.
+        """
         relay.avoid(self.context.cluster, avoided)
         now = time.monotonic()
         targets = [*self.targets, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
         if self._sender is not None and self._sender.nodes.isdisjoint(avoided):
-            is_current = sum(each.history.end > now - MAX_LAG_S for each in self._sender.series()) == len(targets)
+            is_current = sum(series.history.end > now - MAX_LAG_S for series in self._sender.series()) == len(targets)
             if is_current and now < self._sender_started + LIFETIME_S / 2:
                 return
         self._sender = None
@@ -213,13 +224,20 @@ class Traffic:
 
     @contextmanager
     def doubled(self, services: Collection[str]) -> Iterator[None]:
-        """Send twice as many real requests to these services during a `with` statement. The others are not read."""
-        real = [each for each in self.targets if each.is_real and self._rows[each.service] in services]
+        """Send twice as many real requests to these services during a `with` statement.
+
+        The additional requests only add load. Their results are not read.
+        """
+        real = [target for target in self.targets if target.is_real and self._rows[target.service] in services]
         with service_requests.sending(self.context, real):
             yield
 
     def try_bursts(self) -> None:
-        """Find the journeys whose calls may overlap: without a fault, that fails none of them, and no request."""
+        """Find the journeys that can have bursts of overlapping calls, by trying a burst of each without a fault.
+
+        A journey qualifies if none of its calls fails, none of its work is lost, and no probe of a service fails
+        meanwhile.
+        """
         candidates = [journey for journey in self._journeys if journey.can_overlap]
         if not candidates:
             return
@@ -242,7 +260,7 @@ class Traffic:
                 journey.forget(time.monotonic())
 
     def start_bursts(self, is_wanted: Callable[[frozenset[str]], bool]) -> dict[str, Burst]:
-        """Begin a burst of each journey that may have one, and whose `entries` are wanted. Return them by name."""
+        """Start a burst of each qualified, working journey whose `entries` satisfy `is_wanted`. Return them by name."""
         working = (journey for journey in self._overlapping if journey.name not in self.given_up)
         return {journey.name: journey.burst() for journey in working if is_wanted(self.entries(journey.name))}
 
@@ -259,10 +277,11 @@ class Traffic:
             yield
 
     def requests(self) -> list[Requests]:
-        """Return what each client has experienced since `forget`."""
+        """Return every client with its calls so far: the probes, the journeys and the locustfile's requests."""
+        probes = self._sender.series() if self._sender else ()
         found = [
-            Requests(each.target.name, each.history, self._rows.get(each.target.service, ""), each.target)
-            for each in (self._sender.series() if self._sender else ())
+            Requests(series.target.name, series.history, self._rows.get(series.target.service, ""), series.target)
+            for series in probes
         ]
         found += [
             Requests(
@@ -291,13 +310,13 @@ class Traffic:
 
     def is_unreachable(self, service: str) -> bool:
         """Return whether new connections to a Service, named NAMESPACE/NAME, are known to fail by now."""
-        sent = [each for each in self.requests() if each.connects_to(service)]
-        return bool(sent) and all(each.has_gone_down for each in sent)
+        sent = [requests for requests in self.requests() if requests.connects_to(service)]
+        return bool(sent) and all(requests.has_gone_down for requests in sent)
 
     def wait_until_steady(self, services: Collection[str], timeout_s: float, *, since: float = 0.0) -> None:
-        """Wait for up to so many seconds until `is_steady` holds.
+        """Wait for up to `timeout_s` seconds until `is_steady` holds.
 
-        The empty name stands for the clients that have no service.
+        In `services`, the empty name stands for the clients that have no service.
         """
         for _ in attempts(timeout_s, POLL_S):
             if self.is_steady(services, since=since):
@@ -320,14 +339,16 @@ class Traffic:
 
     def failing(self) -> set[str]:
         """Return the services whose requests keep failing, or that have an unready pod."""
-        return {each.service for each in self.requests() if each.service and each.is_failing} | self.unready()
+        return {
+            requests.service for requests in self.requests() if requests.service and requests.is_failing
+        } | self.unready()
 
     def unsteady(self) -> set[str]:
         """Return the services that are `failing`, or may be: a few successes can all have missed a bad replica."""
         return self.failing() | {requests.service for requests in self.requests() if requests.is_flapping}
 
     def failing_journeys(self, names: set[str], timeout_s: float) -> set[str]:
-        """Return those of the named journeys that don't succeed steadily within so many seconds."""
+        """Return those of the named journeys that don't succeed steadily within `timeout_s` seconds."""
 
         def unsteady() -> set[str]:
             return names - {requests.name for requests in self.requests() if requests.is_steady}
@@ -336,20 +357,27 @@ class Traffic:
         return unsteady()
 
     def await_new_work(self, since: float) -> float:
-        """Wait until each working journey has had a few calls accepted since that time, and return when that was."""
+        """Wait until each working journey has had `NEW_CALLS` calls accepted after the monotonic time `since`.
+
+        Return when the last of those calls ended, or `since` if there is none. The wait ends after `SAMPLE_TIMEOUT_S`.
+        """
         failing = {requests.name for requests in self.requests() if requests.is_failing}
         journeys = [journey for journey in self._journeys if journey.accepted() and journey.name not in failing]
         wait_until(lambda: all(len(journey.accepted(since)) >= NEW_CALLS for journey in journeys), SAMPLE_TIMEOUT_S)
         return max((ended for journey in journeys for ended in journey.accepted(since)[:NEW_CALLS]), default=since)
 
     def settle(self, until: float, skipped: Collection[str]) -> dict[str, Settlement]:
-        """Check the work that each journey had accepted by that time, and since `forget_work`."""
+        """Check each journey's work that was accepted between `forget_work` and `until`, unless it is `skipped`."""
         journeys = (journey for journey in self._journeys if journey.name not in skipped)
         return {journey.name: journey.settle(until, self._profile.redelivery_s) for journey in journeys}
 
     def settle_again(self, names: Collection[str], until: float) -> dict[str, Settlement]:
         """Check the work of the named journeys once more after a restart. It has had its time, so this waits less."""
-        return {each.name: each.settle(until, RECHECK_PATIENCE_S) for each in self._journeys if each.name in names}
+        return {
+            journey.name: journey.settle(until, RECHECK_PATIENCE_S)
+            for journey in self._journeys
+            if journey.name in names
+        }
 
     def require_done_work(self) -> None:
         """Raise `JourneyError` if a journey's checks fail without any fault, since each fault would be blamed."""
@@ -359,11 +387,16 @@ class Traffic:
                 raise JourneyError(journey.reference, problem)
 
     def stalled(self, samples: Mapping[str, int]) -> set[str]:
-        """Wait for so many new calls of each named journey, and return those whose work is not seen to be done."""
+        """Return the journeys whose new work is lost, can't be checked, or is not accepted at all.
+
+        `samples` says, by the name of a journey, how many new calls to wait for before the check.
+        """
         since = time.monotonic()
-        journeys = [each for each in self._journeys if each.name in samples]
-        wait_until(lambda: all(len(each.accepted(since)) >= samples[each.name] for each in journeys), SAMPLE_TIMEOUT_S)
-        new = {each.name: each.settle(time.monotonic(), since=since) for each in journeys}
+        journeys = [journey for journey in self._journeys if journey.name in samples]
+        wait_until(
+            lambda: all(len(journey.accepted(since)) >= samples[journey.name] for journey in journeys), SAMPLE_TIMEOUT_S
+        )
+        new = {journey.name: journey.settle(time.monotonic(), since=since) for journey in journeys}
         return {name for name, work in new.items() if work.lost or work.problem or not work.accepted}
 
     def forget_work(self, before: float) -> None:
@@ -372,7 +405,7 @@ class Traffic:
             journey.forget(before)
 
     def add_undisturbed(self, requests: Requests, start: float, end: float) -> None:
-        """Count a client's calls in a period in which no fault should have affected it."""
+        """Add a client's calls between `start` and `end` to its `noise`. No fault may have affected these calls."""
         calls = requests.started_between(start, end)
         self._sent[requests.name] += len(calls)
         self._failed[requests.name] += sum(not call.ok for call in calls)
@@ -383,6 +416,6 @@ class Traffic:
         return {name: failed / self._sent[name] for name, failed in self._failed.items() if failed}
 
     def forget(self, before: float) -> None:
-        """Free what had ended before that monotonic time."""
+        """Drop the probes' calls that ended before the monotonic time `before`, to free memory."""
         if self._sender is not None:
             self._sender.forget(before)

@@ -24,10 +24,10 @@ from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.prove.model import PlannedFault
 
-STEADY_S = 3.0  # for which requests must succeed
-MIN_CALLS = 3  # fewer show nothing that lasts
+STEADY_S = 3.0  # a client is steady once its calls have succeeded for this long
+MIN_CALLS = 3  # the fewest calls from which a conclusion is drawn
 MIN_BYSTANDER_FAILURES = 5
-NOISE_FACTOR = 3  # by which failures must exceed those that a client has without any fault
+NOISE_FACTOR = 3  # failures count only if there are this many times more than the client has without a fault
 # Flapping calls must succeed for this long, or this often. At two calls a second, the chance that they all miss one bad
 # replica of four is 1 in 5,000.
 FLAPPING_S = 15.0
@@ -38,12 +38,12 @@ REJECTIONS = (Outcome.STATUS, Outcome.CONTENT)  # a pod has responded, but not a
 
 @dataclass(frozen=True)
 class Requests:
-    """The calls of one client: a request in one manner, a journey, or a request of the locustfile."""
+    """One client with its calls. A client is a probe, a journey, or one named request of the locustfile."""
 
     name: str
     history: CallHistory
     service: str = ""  # its row in the failure matrix; a journey or a locustfile may reach any
-    target: Target | None = None
+    target: Target | None = None  # the probe's configuration; None for a journey or a locustfile
     journey: str = ""  # PATH::NAME
     entries: frozenset[str] = frozenset()  # the services to which a journey connects; empty if that is not known
 
@@ -54,12 +54,12 @@ class Requests:
 
     @property
     def is_real(self) -> bool:
-        """Whether they show more than that a service is reachable."""
+        """Whether the calls show that a service does its job, and not only that it is reachable."""
         return self.target is None or Sent(self.target, self.history.calls).is_served
 
     @property
     def is_defined(self) -> bool:
-        """Whether they are real, and a probe of the policy."""
+        """Whether the client is a probe that the policy defines, and its calls are real."""
         return self.target is not None and self.target.functional and self.is_real
 
     @property
@@ -81,12 +81,13 @@ class Requests:
         return [call for call in self.history.calls if start <= call.start <= end]
 
     def until(self, end: float) -> Requests:
-        """Return the calls as they were known at that time."""
+        """Return the client as it looked at the monotonic time `end`, with the unfinished calls as in flight."""
         calls = [call for call in self.history.calls if call.end <= end]
         in_flight = [call.start for call in self.history.calls if call.start <= end < call.end]
         return replace(self, history=structs.replace(self.history, calls=calls, end=end, in_flight=in_flight))
 
     def _latest(self, seconds: float) -> list[Call]:
+        """Return the calls that ended in the last `seconds`, or the last `MIN_CALLS` calls if those are more."""
         calls = sorted(self.history.calls, key=lambda call: call.end)
         recent = [call for call in calls if call.end > self.history.end - seconds]
         return max(recent, calls[-MIN_CALLS:], key=len)
@@ -109,6 +110,7 @@ class Requests:
 
     @property
     def _has_just_succeeded(self) -> bool:
+        """Whether the last `STEADY_S` seconds were measured, their calls all succeeded, and no call is overdue."""
         history, latest = self.history, self._latest(STEADY_S)
         timeout_s = service_requests.HANG_S if self.target is None else self.target.timeout_s
         is_overdue = any(start < history.end - timeout_s for start in history.in_flight)
@@ -175,7 +177,7 @@ class Trial:
 
     def of(self, services: Collection[str]) -> list[Requests]:
         """Return the requests to these services."""
-        return [each for each in self.requests if each.service in services]
+        return [requests for requests in self.requests if requests.service in services]
 
     def pods_of(self, service: str) -> list[PodLife]:
         """Return the pods that a service had at any time from the injection on."""
@@ -206,7 +208,7 @@ class Trial:
         return requests.history.between(self.injected, self.ended)
 
     def failures(self, requests: Requests) -> list[Call]:
-        """Return the calls that failed, unless as many may have failed without the fault."""
+        """Return the client's failed calls in the trial, or an empty list if its usual `noise` can explain them."""
         calls = self.calls(requests)
         failed = [call for call in calls if call.error]
         noise = self.noise.get(requests.name, 0.0)
@@ -217,7 +219,7 @@ class Trial:
         return len(self.failures(requests)) >= MIN_BYSTANDER_FAILURES
 
     def unmeasured(self, requests: Requests) -> list[tuple[float, float]]:
-        """Return when, since the injection, calls were made whose path to an address did not work."""
+        """Return the periods (start, end) of the trial in which the client's path into the cluster was down."""
         return requests.history.unmeasured_between(self.injected, self.ended)
 
     def gap_s(self, requests: Requests) -> float:
@@ -233,10 +235,10 @@ class Sighting:
     """A weakness as one fault has shown it, with what a test needs to show it again."""
 
     weakness: Weakness
-    subject: Subject  # whose fault repeats it
-    requests: Requests | None = None  # those that showed it
-    error: str = ""  # their most frequent one
-    lasts: bool = False  # they kept failing
+    subject: Subject  # the subject whose fault would show the weakness again
+    requests: Requests | None = None  # the client that showed it
+    error: str = ""  # the most frequent error of that client
+    lasts: bool = False  # the client kept failing after the fault
     is_stalled: bool = False  # the journey's calls succeed, but its new work is not done either
     accepted_without: str = ""  # the service during whose outage all of the wrong work was accepted, if there is one
     is_advice: bool = False  # it is a design choice, which has harmed no request beyond the fault itself
@@ -248,5 +250,5 @@ class Sighting:
     is_predicted: bool = False  # the estimate says the same, which takes the place of a repetition
     is_repeated: bool = False  # the rollback of its rollout has shown it again
     watch_s: float = 0.0  # how long after the cluster's recovery it showed, if later than usual
-    hold_s: float = 0.0  # for which a fault on calls must last to show it reliably
-    limit_s: float = 0.0
+    hold_s: float = 0.0  # how long a fault on calls must last to show it reliably
+    limit_s: float = 0.0  # the outage limit that was exceeded, if that is the weakness

@@ -30,7 +30,10 @@ def current_results(application: Application, results: Iterable[Tested]) -> dict
 
 
 def urgency(application: Application, subject: Subject, results: Mapping[Subject, Tested]) -> tuple[Tier, str, int]:
-    """Return a key that sorts the most urgent subject first. `results` is that of `current_results`."""
+    """Return a key that sorts the most urgent subject first. `results` is that of `current_results`.
+
+    A silence is as urgent as the most urgent stage that needs its result, so that the silence runs before that stage.
+    """
     key = _own_urgency(application, subject, results)
     if subject.stage is not Stage.SILENT:
         return key
@@ -42,6 +45,7 @@ def urgency(application: Application, subject: Subject, results: Mapping[Subject
 def _own_urgency(
     application: Application, subject: Subject, results: Mapping[Subject, Tested]
 ) -> tuple[Tier, str, int]:
+    """Return the subject's tier, the timestamp of its earlier result if any, and the position of its kind in a plan."""
     order = ORDER.index(subject.kind) if subject.kind in ORDER else len(ORDER)
     if result := results.get(subject):
         return Tier.FAILED_BEFORE if result.verdict is Verdict.FAIL else Tier.TESTED_BEFORE, result.at, order

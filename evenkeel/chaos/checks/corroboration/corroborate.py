@@ -29,7 +29,8 @@ def corroborate(
 ) -> tuple[Corroboration, list[Check]]:
     """Return what Prometheus recorded, and the checks on it. `metrics` is None if there is no Prometheus.
 
-    If it could not be queried, the check is `unknown`. That counts for the verdict if the user named this Prometheus.
+    If Prometheus could not be queried, the check is `unknown`. That affects the verdict only if the user has named
+    this Prometheus.
     """
     if metrics is None:
         return Corroboration(reason="no Prometheus is known; name one with --prometheus-url"), []

@@ -33,7 +33,10 @@ def statement(metrics: Metrics, rule: ErrorRatio) -> PrometheusObservation:
 
 
 def last_request(period: QueryPeriod, rule: ErrorRatio) -> float:
-    """Return the time until which there were requests."""
+    """Return the Unix time until which the rule's requests were sent.
+
+    A rule with a `target` counts the prober's requests, which end when the prober stops.
+    """
     return period.probed_until if rule.target else period.now
 
 

@@ -145,7 +145,10 @@ def etcd_leader(period: QueryPeriod, members: Sequence[Series]) -> PrometheusObs
 
 
 def _distinct(up: Iterable[Series]) -> list[Series]:
-    """Return each target once. If Prometheus discovers an endpoint before its pod, it also scrapes it without one."""
+    """Return the `up` series with only one series for each scrape target.
+
+    If Prometheus discovers an endpoint before its pod, it also has a series without a `pod` label, which is dropped.
+    """
     by_instance = defaultdict(list)
     for series in up:
         by_instance[series.labels.get("instance")].append(series)
@@ -159,12 +162,18 @@ def _distinct(up: Iterable[Series]) -> list[Series]:
 
 
 def _was_up(series: Series, at: float, interval_s: float) -> bool:
-    """The series of a deleted pod just ends, so its last value counts only until the next scrape is overdue."""
+    """Return whether a scrape target was up at the time `at`.
+
+    The series of a deleted pod just ends, so its last value counts only until the next scrape is overdue.
+    """
     return series.at(at) == 1 and any(up <= at for up in series.times_up(at - LATE_SCRAPE_FACTOR * interval_s))
 
 
 def _of_surplus_pods(up: Sequence[Series], workload: ReadyPods) -> list[Series]:
-    """Return the targets in the pods beyond the desired number, which are those that were removed first."""
+    """Return the `up` series of the workload's pods beyond its desired number of replicas.
+
+    The pods whose series end first are taken to be the surplus ones.
+    """
     own = [series for series in up if "pod" in series.labels and _may_belong_to(series, workload.app)]
     pods = dict.fromkeys(series.labels["pod"] for series in sorted(own, key=lambda series: -series.times[-1]))
     surplus = list(pods)[workload.replicas :]
@@ -172,10 +181,12 @@ def _of_surplus_pods(up: Sequence[Series], workload: ReadyPods) -> list[Series]:
 
 
 def _is_elsewhere(series: Series, apps: Sequence[Application]) -> bool:
+    """Return whether a series belongs to none of `apps`. Without any `apps`, no series counts as elsewhere."""
     return bool(apps) and not any(_may_belong_to(series, app) for app in apps)
 
 
 def _may_belong_to(series: Series, app: Application) -> bool:
+    """Return whether a series may come from a pod of `app`, as far as its labels show."""
     labels = series.labels
     if labels.get("namespace", app.namespace) != app.namespace:
         return False
