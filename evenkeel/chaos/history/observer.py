@@ -140,7 +140,7 @@ class Observer:
             thread.join(POLL_TIMEOUT_S * 3)
 
     def _poll_loop(self, poller: Poller) -> None:
-        """Call a poller until `stop`. Record each success or failure, and each change since the last successful poll."""
+        """Call a poller until `stop`. Record each success or failure, and each change between two polls."""
         history = self._histories[poller.name]
         previous: dict[str, Any] = {}
         while not self._stop.is_set():
