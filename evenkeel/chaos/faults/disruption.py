@@ -15,7 +15,7 @@ Safeguard = Callable[[ExperimentContext, Victim], list[Refusal]]
 
 
 def victim_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
-    """Return the victim's pods, or all pods on its node, as one footprint; none for other kinds of victim."""
+    """Return one footprint with the victim's pods, or with all pods on its node. Other kinds of victim have none."""
     if victim.kind in ("Pod", "Pods") and victim.uid:
         return [Footprint(uids=list(victim.uids), namespace=victim.namespace)]
     return [Footprint(nodes=list(victim.nodes))] if victim.kind == "Node" else []
@@ -40,14 +40,16 @@ class Disruption:
     only_pods: bool = False
     """Whether nodes and the control plane are left alone, although the fault needs rights beyond one namespace."""
     total_loss: str = ""
-    """What the fault takes down entirely, if anything. The profile must then list it under `disruption.beyond`."""
+    """A description of what the fault takes down entirely, or an empty string. A fault with a total loss runs only if
+    the profile lists the fault under `disruption.beyond`.
+    """
     stopped_probes: Set[str] = frozenset()
     """The kinds of probe that must fail while the fault is in place. Their outage is reported and has no limit."""
     loses_writes: bool = False
     """Whether API writes that are acknowledged during the injection may be lost, as in a restore from a backup."""
 
     def refusals(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        """Return the reasons of all safeguards why `victim` must not be hit now.
+        """Run all safeguards, and return their reasons why `victim` must not be hit now.
 
         Raises:
             RestError: A request to the API server failed.

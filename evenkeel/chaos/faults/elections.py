@@ -30,7 +30,7 @@ def leader(context: ExperimentContext, component: str) -> Victim:
 
 
 def components_led_from(context: ExperimentContext, node: str) -> list[str]:
-    """Return the components whose leader runs on a node. One whose Lease cannot be read is left out."""
+    """Return the components whose leader runs on a node. A component whose Lease cannot be read is left out."""
     components = []
     for component in ELECTED_COMPONENTS:
         try:
@@ -43,12 +43,12 @@ def components_led_from(context: ExperimentContext, node: str) -> list[str]:
 
 def takeover(observation: Observation, component: str) -> Change | None:
     """Return the first change since the injection that gave a component's Lease another holder, if there was one."""
-    changes = (c for c in observation.changes_to(f"lease/{component}") if c.old and c.new)
-    return next((c for c in changes if c.new[0] not in ("", c.old[0])), None)
+    changes = (change for change in observation.changes_to(f"lease/{component}") if change.old and change.new)
+    return next((change for change in changes if change.new[0] not in ("", change.old[0])), None)
 
 
 def takeover_steps(observation: Observation) -> list[Step]:
-    """Return one takeover step for each component. It is required if the component's leader failed with the victim."""
+    """Return one takeover step for each component. A step is required if the component's leader is on the victim."""
     steps = []
     for component in ELECTED_COMPONENTS:
         change = takeover(observation, component)

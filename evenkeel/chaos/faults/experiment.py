@@ -117,7 +117,11 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
 
 
 def to_yaml(experiment: Experiment, description: str, action: Action | None, *, checks_nodes: bool) -> str:
-    """Return the YAML text of an experiment file. Arguments that have their default value are omitted."""
+    """Return the YAML text of an experiment file. Arguments that have their default value are omitted.
+
+    The file's method calls `action`, or Evenkeel itself if `action` is None. In the latter case, `checks_nodes` adds a
+    probe to the hypothesis that every node is Ready.
+    """
     arguments = msgspec.to_builtins(experiment)
     title = arguments.pop("title")
     values = {"name": arguments.pop("name"), "arguments": _one_line(arguments)}
@@ -154,14 +158,17 @@ def read(path: Path) -> Experiment:
 
 
 def calls_builtin_fault(document: Mapping[str, Any]) -> bool:
-    """Return whether a Chaos Toolkit experiment is that of one of Evenkeel's built-in faults."""
+    """Return whether a Chaos Toolkit experiment runs one of Evenkeel's built-in faults."""
     providers = [activity.get("provider") or {} for activity in document["method"]]
     return extension(document) is not None or any(provider.get("module") == TOOLKIT for provider in providers)
 
 
 def extension(document: Mapping[str, Any]) -> dict[str, Any] | None:
-    """Return the extension that names the built-in fault of a file whose method does not."""
-    return next((each for each in document.get("extensions") or () if each["name"] == "evenkeel"), None)
+    """Return the experiment's extension named "evenkeel", or None if there is no such extension.
+
+    A file whose method calls chaostoolkit-kubernetes names its built-in fault in this extension.
+    """
+    return next((entry for entry in document.get("extensions") or () if entry["name"] == "evenkeel"), None)
 
 
 def from_document(document: Mapping[str, Any], path: Path) -> Experiment:

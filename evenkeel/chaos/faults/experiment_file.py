@@ -44,7 +44,10 @@ def document(fault: Fault) -> dict[str, Any]:
 
 
 def user_sections(copy: Mapping[str, Any], fault: Fault) -> list[str]:
-    """Return the sections in which a copy of the fault's file goes beyond it. A missing or empty one does not count."""
+    """Return the names of the sections that a user has added or changed in a copy of the fault's generated file.
+
+    A section that is missing or empty in the copy does not count as changed.
+    """
     generated = document(fault)
     sections = ["steady-state-hypothesis", "rollbacks", "controls", "configuration", "secrets", "runtime"]
     if extension(copy) is not None:

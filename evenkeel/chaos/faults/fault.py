@@ -24,19 +24,21 @@ from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.kube.clusters.cluster import ClusterError
 
 Evidence = Mapping[str, Any]
-"""Values that only the fault can change, by a description of each, such as `{"boot id of worker-1": "…"}`."""
+"""Readings that show whether a fault took effect, such as `{"boot id of worker-1": "…"}`. Each key describes its value.
+A fault should choose values that nothing else changes.
+"""
 
 _DEFAULTS = Experiment(fault="", target="")
 
 
 @dataclass(frozen=True, kw_only=True)
 class Timing:
-    """The time limits of a fault's experiment, in seconds. `Experiment` describes all but the last."""
+    """The time limits of a fault's experiment, in seconds. `Experiment` describes the fields of the same names."""
 
     observe_s: tuple[float, float] = _DEFAULTS.observe_s
     healthy_within_s: float = _DEFAULTS.healthy_within_s
     settle_s: float = _DEFAULTS.settle_s
-    verify_timeout_s: float = 30.0  # for the evidence to show the injection
+    verify_timeout_s: float = 30.0  # how long to wait for the evidence to show that the fault took effect
 
 
 class UnprovenError(ClusterError):
@@ -45,21 +47,29 @@ class UnprovenError(ClusterError):
 
 @dataclass(frozen=True, kw_only=True)
 class BlockEnd:
-    """What `Fault.finish` needs to know about its block."""
+    """The time limit and other context that `Fault.finish` gets at the end of a fault's block."""
 
     timeout_s: float
-    check: Callable[[], None]  # it raises if a wait must end
-    next_fault: float  # the monotonic time at which a fault of another kind was first injected within it, or infinity
+    check: Callable[[], None]
+    """A function to call repeatedly while waiting. It raises an exception if the wait must end early."""
+    next_fault: float
+    """The monotonic time at which a fault of another kind was first injected within this block, or infinity."""
 
 
 class EscapeWatch(Protocol):
-    """Looks for what a fault should cover and does not, such as a pod that started after the injection."""
+    """Watches for pods or traffic that a fault should cover but misses, such as a pod that started later."""
 
     def poll(self) -> None:
-        """Note the cluster's state. This is called every second, and before `describe`. Raises `ClusterError`."""
+        """Record the cluster's current state. This is called every second and before `describe`.
+
+        Raises `ClusterError` if the cluster can't be read.
+        """
 
     def describe(self) -> str:
-        """Return what has escaped since the injection and what to do, or an empty string. Raises `ClusterError`."""
+        """Return a message about what the fault has missed since the injection, with advice, or an empty string.
+
+        Raises `ClusterError` if the cluster can't be read.
+        """
 
 
 @dataclass(frozen=True)
@@ -67,16 +77,27 @@ class Persistence:
     """How to tell that a fault is still in place. A block can't pass if its fault has ended before the rollback."""
 
     is_in_place: Callable[[ExperimentContext, Victim], bool] | None = None
-    """A function for a fault whose proof a recovery can change. Without one, `verify` must still succeed."""
+    """A function that returns whether the fault is still in place. It is needed if the cluster's recovery can change
+    the fault's evidence. Without this function, the fault counts as in place while `Fault.verify` still succeeds.
+    """
     ends_by_itself: Callable[[ExperimentContext, Victim], bool] = lambda context, victim: False
-    """A function that says whether an early end is by design. The fault then runs only as an experiment."""
+    """A function that returns whether the fault is designed to end before the rollback. Such a fault can run as an
+    experiment, but not in a test's block.
+    """
     keeps_disrupting: bool = True
-    """False if the outage comes with the injection, as a drain's evictions do, and what stays in place is harmless."""
+    """Whether the fault disrupts for as long as it is in place. This is False for a drain, for example: the evictions
+    cause the outage, and the cordon that stays in place is harmless.
+    """
     escapes: Callable[[ExperimentContext, Victim], EscapeWatch] | None = None
+    """A function that creates the fault's `EscapeWatch`, if pods or traffic can escape the fault."""
     why_no_effect: Callable[[Victim, Evidence, bool], str] | None = None
-    """A function for a fault whose effect needs traffic, which may come only within its block. If it still returns a
-    reason before the rollback, the fault is not proven. The last argument is true if a test's own assertions judge the
-    fault, and so rely on every part of it."""
+    """A function that returns why the fault has had no effect so far, or an empty string.
+
+    It is for a fault that has an effect only when there is traffic, which a test may send at any time within the block.
+    If the function still returns a reason just before the rollback, the fault is not proven. Its arguments are the
+    victim, the latest evidence, and whether a test's own assertions judge the fault. Those assertions rely on every
+    part of the fault having had an effect.
+    """
 
 
 class Fault(ABC):
@@ -90,44 +111,62 @@ class Fault(ABC):
     title: str  # the action, in lower case: "kill a pod"
     targets: ClassVar[Mapping[str, str]]  # the values of --target with their meanings; the first is the default
     application_targets: Collection[str] = ()
-    """The targets that test the application. A victim of these that has none of its Ready pods is refused."""
+    """The targets that test the application. With these targets, a victim is refused if it includes none of the
+    application's Ready pods.
+    """
     control_plane_targets: Collection[str] = ()
     """The targets that test the control plane. Only for these is the Kubernetes API probed at the full rate."""
     aims: Collection[type[Aim]] = ()
     """The kinds of object at which the fault can be aimed. `select` must then return what `context.on` names."""
     choosing_targets: Collection[str] = ()
-    """The targets that choose a victim by its role, so that a test can't also name one."""
+    """The targets that choose a victim by its role, such as "leader". A test can't combine them with a named victim."""
     targets_with_harmless_revision: Collection[str] = ()
-    """The targets whose ControllerRevision may stay, because a `kubectl rollout undo` to it gives working pods."""
+    """The targets whose test ControllerRevision may stay after the rollback, because a `kubectl rollout undo` to that
+    revision gives working pods. These targets need no permission to delete ControllerRevisions.
+    """
     retried_targets: ClassVar[Mapping[str, Callable[[ExperimentContext, Victim], Evidence]]] = {}
-    """The targets that the cluster holds up until a test lets them go on, each with the attempt that is repeated from
-    `inject` until the rollback. Its result is added to the evidence."""
+    """The targets whose injection the cluster blocks until the test removes the obstacle, such as a drain that a
+    PodDisruptionBudget blocks. Each target maps to a function that makes one attempt. The runner repeats that function
+    from `inject` until the rollback, and adds its result to the evidence.
+    """
 
     requirements: Requirements = Requirements()
     disruption: Disruption = Disruption()
     timing: Timing = Timing()
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()
-    is_injected: bool = True  # False if its block begins undisturbed, and the test itself makes the change
-    is_gradual: bool = False  # its proof is only its beginning, so a block that ended there would test nothing
+    is_injected: bool = True
+    """False if the fault changes nothing, because the test itself makes the change within the block."""
+    is_gradual: bool = False
+    """Whether the disruption has only begun when the fault is proven, as with a rollout. The end of the block then
+    waits for the recovery, because an immediate rollback would test nothing.
+    """
     allowed_scaling: Collection[Scaling] = ()
-    """Scaling by others that only starts or stops pods as the fault does anyway, and so excuses no failed request."""
+    """The directions in which others, such as an autoscaler, may scale the application during the fault. Such scaling
+    only starts or stops pods as the fault does anyway, so it is no excuse for a failed request.
+    """
     restores_values: bool = False
-    """Whether `rollback` reads values that it will write back. The fault does not start if they have changed since."""
-    persistence: Persistence | None = None  # None for an event, such as a kill, as opposed to a state
+    """Whether `rollback` reads current values in order to write them back later. If those values change between the
+    preparation and the injection, the fault is refused.
+    """
+    persistence: Persistence | None = None
+    """How to tell that the fault is still in place. It is None for a fault that is a single event, such as a kill."""
     finish: Callable[[ExperimentContext, Victim, BlockEnd], None] | None = None
-    """A function that completes the proof at the end of the block, while stop conditions still apply. It raises
-    `UnprovenError` if there is none, and `ClusterError` if the fault does not end in time."""
-    toolkit_action: Action | None = None  # the method of the fault's file, if that is not a call of Evenkeel
+    """A function that runs at the end of the block, while stop conditions still apply, and completes the proof that the
+    fault took effect. It raises `UnprovenError` if there was no effect, and `ClusterError` if the fault does not end in
+    time.
+    """
+    toolkit_action: Action | None = None
+    """The action of chaostoolkit-kubernetes that the fault's experiment file calls. None if the file calls Evenkeel."""
 
     @property
     def is_transient(self) -> bool:
-        """Whether its outage may be over by the time it is proven."""
+        """Whether the fault's outage may already be over by the time the fault is proven."""
         return self.persistence is None or not self.persistence.keeps_disrupting
 
     @property
     def hits_only_pods(self) -> bool:
-        """Whether nodes and the control plane are outside its blast radius, so that their health is not checked."""
+        """Whether the fault leaves nodes and the control plane alone, so that their health need not be checked."""
         return self.requirements.namespaced or self.disruption.only_pods
 
     @abstractmethod
@@ -149,7 +188,10 @@ class Fault(ABC):
 
     @abstractmethod
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Read the values that `verify` compares: once before the injection, then repeatedly and despite errors."""
+        """Read the values that `verify` compares.
+
+        The runner calls this once before the injection. Afterwards it calls this repeatedly, even if a call fails.
+        """
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether the evidence shows that the injection took effect. By default, every value must differ."""
@@ -161,6 +203,9 @@ class Fault(ABC):
 
 
 def all_changed(before: Evidence, after: Evidence, *, to: Collection[str] = ()) -> bool:
-    """Return whether there is evidence and every value has changed, to one of the values in `to` if any are given."""
+    """Return whether every value of `before` is different in `after`. The result is False if `before` is empty.
+
+    If `to` is given, every value of `after` must also be one of the values in `to`.
+    """
     changed = bool(before) and all(after.get(key) != value for key, value in before.items())
     return changed and (not to or set(after.values()) <= set(to))

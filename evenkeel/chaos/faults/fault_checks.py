@@ -36,7 +36,7 @@ class Ending:
     """
 
     run: Callable[[ExperimentContext, Victim], Check]
-    targets: Sequence[str] = ()  # those of the fault that have this step; empty for all
+    targets: Sequence[str] = ()  # the fault's targets that have this step; empty means all targets
 
 
 @dataclass(frozen=True)
@@ -48,7 +48,10 @@ class AfterRollback:
 
 @dataclass(frozen=True)
 class Eventually:
-    """Like `AfterRollback`, but it waits for the cluster. It gets the seconds that the policy has for `objective`."""
+    """A check after the rollback that may wait for the cluster, unlike `AfterRollback`.
+
+    The last argument of `evaluate` is how many seconds it may wait, which is the policy's limit named `objective`.
+    """
 
     evaluate: Callable[[ExperimentContext, Victim, float], list[Check]]
     objective: str

@@ -55,7 +55,10 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         return [sample for sample in self._evaluable_samples(target) if sample.start >= begin and sample.end <= end]
 
     def recovery_time(self, target: str) -> float | None:
-        """Return the seconds from the start of the rollback until `target` responded steadily, or None if never."""
+        """Return the seconds from the start of the rollback until `target` responded steadily, or None if it never did.
+
+        The time ends at the first of `SUCCESS_THRESHOLD` consecutive successful requests.
+        """
         successes: list[Sample] = []
         for sample in self._evaluable_samples(target):
             if sample.scheduled >= self.rollback_started:
@@ -88,6 +91,7 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
             return checked(name, None, message)
         message = f"{target} responds again {seconds:.2f} s after the rollback began, limit {limit_s:g} s"
         unprobed = seconds - max((at for at in probe_times if at < seconds), default=0.0)
+        # If the limit expired during a gap in the probing, the target may have recovered in time.
         if seconds - unprobed <= limit_s < seconds and unprobed > RESOLUTION_S:
             return checked(name, None, f"{message}; it was not probed in the {unprobed:.1f} s before that")
         check = checked(name, seconds <= limit_s, message)
@@ -121,10 +125,11 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         return checked(name, True, f"all {len(during)} requests were refused while the fault lasted")
 
     def check_fast_failure(self, targets: Sequence[str]) -> Check:
-        """Check that failed requests get an error instead of a timeout.
+        """Check that failed requests got an error instead of a timeout.
 
-        The check starts at the policy's limit `refusal`, in seconds after the injection. A small share may still time
-        out: on a busy machine, one in a hundred did.
+        Only requests that failed later than the policy's limit `refusal`, in seconds after the injection, are counted.
+        Up to `MAX_HANGING_REQUEST_FRACTION` of them may still time out, because one in a hundred did so on a busy
+        machine.
         """
         limit_s = self.limit("refusal")
         failed = [sample for target in targets for sample in self._evaluable_samples(target) if not sample.ok]

@@ -35,7 +35,9 @@ def busiest_worker(context: ExperimentContext) -> Victim:
         RestError: A request to the API server failed.
     """
     hosts = [pod.spec.node_name for pod in context.app_pods() if pod.ready]
-    workers = set(hosts) if context.cluster.confined_to else {n.name for n in context.nodes() if not n.control_plane}
+    workers = (
+        set(hosts) if context.cluster.confined_to else {node.name for node in context.nodes() if not node.control_plane}
+    )
     pod_counts = Counter(host for host in hosts if host in workers)
     if not pod_counts:
         raise NoVictimError(f"no worker runs a Ready pod of {context.app}; name another application with --app")
@@ -51,7 +53,7 @@ def chosen_node(context: ExperimentContext) -> Victim:
 
 
 def failing_node(context: ExperimentContext) -> Victim:
-    """Return the `chosen_node` with the components whose leaders fail with it."""
+    """Return the `chosen_node`. If the test named the node, `leader_of` lists the components whose leaders it runs."""
     victim = chosen_node(context)
     led = elections.components_led_from(context, victim.node) if context.on is not None else ()
     return msgspec.structs.replace(victim, leader_of=tuple(led))
@@ -78,7 +80,7 @@ def nodes_with_leaders(
 
 
 def control_plane_node(context: ExperimentContext, *, leads_etcd: bool) -> Victim:
-    """Return the control-plane node of etcd's leader, or the first other one.
+    """Return the node of etcd's leader if `leads_etcd` is true, and otherwise the first other control-plane node.
 
     Raises:
         NoVictimError: There is no such node.
@@ -96,7 +98,7 @@ def control_plane_node(context: ExperimentContext, *, leads_etcd: bool) -> Victi
 
 
 def with_lost_replica_count(context: ExperimentContext, victim: Victim) -> Victim:
-    """Return `victim` with the number of the application's Ready pods on its nodes, which must be replaced.
+    """Return `victim` with `replicas` set to the number of the application's Ready pods on its nodes.
 
     Raises:
         RestError: The pods could not be listed.
@@ -152,7 +154,7 @@ def power_on_rollback(context: ExperimentContext, victim: Victim) -> Rollback:
 
 @rollback_action("power-on-nodes")
 def power_on(cluster: Cluster, nodes: Sequence[str]) -> None:
-    """Power on those of the nodes that are off. Every node is tried, and the first error is raised afterwards."""
+    """Power on each of the nodes that is off. Every node is tried, and the first error is raised afterwards."""
     run_concurrently(cluster.power_on, nodes)
 
 
@@ -182,7 +184,10 @@ def untimed_failure_steps(observation: Observation) -> list[Step]:
 
 
 def all_nodes_became_not_ready(observation: Observation) -> bool:
-    """Return whether every node of the victim has become NotReady, which may need a new controller manager first."""
+    """Return whether every node of the victim has become NotReady since the injection.
+
+    If the leading controller manager failed with the victim, this happens only after another one has taken over.
+    """
     return all(step.at is not None for step in readiness_steps(observation) if step.kind == "detected")
 
 

@@ -24,8 +24,8 @@ class Step(msgspec.Struct, frozen=True):
     poller: str = ""
     """The name of the poller that shows a required step, such as "pods". It is empty for an optional step."""
     objective: str = ""  # the policy's key for the step's time limit, if that is not `event`
-    since: float | None = None  # when that time starts, if not at the injection
-    transient: bool = False  # it may begin and end between two polls, so a gap in them can hide it
+    since: float | None = None  # when the step's time limit starts to run; None means at the injection
+    transient: bool = False  # the state may begin and end between two polls, so a gap in polling can hide it
     timed: bool = True  # False for a required step that has no time limit
 
     @property
@@ -52,8 +52,13 @@ class Observation(msgspec.Struct, frozen=True):
         return [change for change in self.after_injection if change.subject == subject]
 
     def states(self, subject: str) -> list[tuple[float, Any]]:
-        """Return `(time, state)` for a subject's state at the injection and for each later one while it existed."""
-        states = [(c.at, c.new) for c in self.changes if c.subject == subject and c.new is not None]
+        """Return `(time, state)` pairs: a subject's state at the injection, followed by each of its later states.
+
+        Changes in which the subject disappeared are left out.
+        """
+        states = [
+            (change.at, change.new) for change in self.changes if change.subject == subject and change.new is not None
+        ]
         earlier = [(at, state) for at, state in states if at <= self.injected]
         return earlier[-1:] + [(at, state) for at, state in states if at > self.injected]
 
@@ -63,4 +68,6 @@ class Observation(msgspec.Struct, frozen=True):
         Only changes after the injection count, and only those after `since` if it is given.
         """
         changes = self.changes_to(subject)
-        return next((c.at for c in changes if condition(c.new) and (since is None or c.at > since)), None)
+        return next(
+            (change.at for change in changes if condition(change.new) and (since is None or change.at > since)), None
+        )

@@ -28,7 +28,8 @@ SYSTEM_PERMISSIONS = (*allow("delete get", "pods", "", SYSTEM_NAMESPACE), pod_dn
 def pod_uids(context: ExperimentContext, victim: Victim) -> Evidence:
     """Return the UID of each of the victim's pods, or "gone" if no pod has that name and UID any more.
 
-    After a graceful deletion it is "terminating", because the grace period may outlast any wait for a proof.
+    A pod that is being deleted gracefully has the value "terminating". That already proves the fault, because the pod's
+    grace period may be longer than the runner waits for evidence.
     """
     evidence = {}
     for name, uid in _uids_by_name(victim).items():

@@ -41,6 +41,7 @@ def event_times(observation: Observation, selector: str = "") -> dict[str, float
     ready_before = sum(pod.ready for pod in changes[0].old)
     for change in changes:
         current = {pod.uid: pod for pod in change.new or ()}
+        # A failed pod is undetected while its status still shows it as Ready and not restarted.
         undetected = {
             uid: pod
             for uid, pod in undetected.items()
@@ -60,9 +61,11 @@ def event_times(observation: Observation, selector: str = "") -> dict[str, float
 
 
 def endpoint_removal_steps(observation: Observation, pods: Collection[str]) -> list[Step]:
-    """Return a step for each Service that had all these pods as endpoints, timed at the removal of the last one."""
+    """Return a step for each Service that had all `pods` as endpoints, with the time when the last of them left."""
     steps = []
-    for subject in sorted({c.subject for c in observation.after_injection if c.subject.startswith("endpoints/")}):
+    for subject in sorted(
+        {change.subject for change in observation.after_injection if change.subject.startswith("endpoints/")}
+    ):
         if pods and set(pods) <= set(observation.changes_to(subject)[0].old or ()):
             at = observation.first_time(subject, lambda listed: not set(pods) & set(listed or ()))
             steps.append(Step("detected", at, "endpoint-removed", f"{len(pods)} pod(s) left {subject}"))

@@ -21,7 +21,9 @@ class Requirements:
     permissions: tuple[Permission, ...] = ()
     """The permissions beyond those that every experiment needs."""
     why_not_applicable: Callable[[ExperimentContext], str] | None = None
-    """A function that says why the cluster has nothing of the kind that the fault hits, or returns an empty string."""
+    """A function that returns why the fault does not apply, such as a database that is not deployed. It returns an
+    empty string if the fault applies.
+    """
     setup: Callable[[ExperimentContext, Victim], None] | None = None
     """A function that creates the objects that the fault hits. The rollback is recorded first and removes them."""
     dry_run: Callable[[ExperimentContext, Victim], None] | None = None
@@ -35,5 +37,8 @@ class Requirements:
 
     @property
     def namespaced(self) -> bool:
-        """Whether the fault stays within the application's namespace. One without permissions may do anything."""
+        """Whether the fault needs no capability, and needs permissions only in the application's namespace.
+
+        This is False for a fault that declares no permissions, because nothing is known about its reach.
+        """
         return not self.capabilities and {permission.namespace for permission in self.permissions} == {APP_NAMESPACE}

@@ -45,12 +45,16 @@ def container_status(context: ExperimentContext, victim: Victim) -> ContainerSta
 
 
 def static_pod_steps(observation: Observation) -> list[Step]:
-    """Return the restart steps of a static pod. The restart is required, but has no time limit because of the back-off.
+    """Return the steps in which a static pod becomes unready, is restarted, and is Ready again.
+
+    The restart is required. It has no time limit, because the kubelet's back-off can delay it.
 
     Source: Kubernetes documentation, "Pod Lifecycle", on the container restart policy.
     """
     changes = observation.changes_to(f"static/{observation.victim.name}")
-    not_ready, restarted, ready = _steps(observation, [(c.at, c.old, c.new) for c in changes if c.old and c.new])
+    not_ready, restarted, ready = _steps(
+        observation, [(change.at, change.old, change.new) for change in changes if change.old and change.new]
+    )
     return [not_ready, replace(restarted, poller=STATIC_PODS, objective=RESTART_OBJECTIVE, timed=False), ready]
 
 
@@ -66,6 +70,7 @@ def pod_changes(observation: Observation) -> list[Change]:
 
 
 def _pod_steps(observation: Observation) -> list[Step]:
+    """Return the restart steps for a victim that is a single pod of the application."""
     transitions = []
     for change in pod_changes(observation):
         old = {pod.uid: pod for pod in change.old or ()}.get(observation.victim.uid)
@@ -79,6 +84,10 @@ def _pod_steps(observation: Observation) -> list[Step]:
 def _steps(
     observation: Observation, transitions: Sequence[tuple[float, PodState, PodState]]
 ) -> tuple[Step, Step, Step]:
+    """Return three optional steps: the pod became unready, was restarted, and was Ready again after the restart.
+
+    Each transition is `(time, old state, new state)`.
+    """
     not_ready = next((at for at, old, new in transitions if old.ready and not new.ready), None)
     restarted = next((at for at, old, new in transitions if new.restarts > old.restarts), None)
     ready = next((at for at, _, new in transitions if restarted is not None and at >= restarted and new.ready), None)

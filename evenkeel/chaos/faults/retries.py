@@ -17,7 +17,11 @@ INTERVAL_S = 1.0
 
 
 class Retries:
-    """Repeats an attempt in a thread. `evidence` is the latest result, and `problem` says why it ended early."""
+    """Repeats an attempt in a background thread, every `INTERVAL_S` seconds, until `stop` is called.
+
+    `evidence` is the result of the latest successful attempt. If an unexpected exception ends the attempts early,
+    `problem` describes that exception.
+    """
 
     def __init__(self) -> None:
         self.evidence: Evidence = {}
@@ -35,7 +39,7 @@ class Retries:
             raise Stopped("the fault is being rolled back")
 
     def stop(self) -> None:
-        """Return when no change is in flight, and none can follow."""
+        """Stop the attempts, and wait for the current attempt to end. No change is made after this returns."""
         self._ended.set()
         with self._attempting:
             return

@@ -23,9 +23,9 @@ class Victim(msgspec.Struct, frozen=True):
     reason: str = ""  # why it was selected, for display only
     leader_of: tuple[str, ...] = ()  # the control-plane components, or etcd, whose leader fails with it
     replicas: int = 0  # the application's Ready pods that fail with it and must be replaced
-    spares_application: bool = False  # a service of a node that runs no Ready pod of the application
+    spares_application: bool = False  # True for a system service on a node without Ready pods of the application
     scaled_from: int = 0  # the replicas of a workload before the fault scales it
-    system_size: int = 0  # the members of a leader's system before the fault
+    system_size: int = 0  # how many members the victim's stateful system had before the fault
     container: str = ""
     owner: str = ""  # the controller of a pod that the fault creates
     addresses: tuple[str, ...] = ()  # the IP address of a server, or the peer URLs of an etcd member
@@ -33,7 +33,9 @@ class Victim(msgspec.Struct, frozen=True):
     tag: str = ""  # a unique name for the objects that this experiment run creates
     edges: tuple[ResolvedEdge, ...] = ()  # the callers and dependencies of a fault on edges
     paths: tuple[str, ...] = ()  # the API paths of the objects that the fault edits
-    fields: tuple[tuple[str, ...], ...] = ()  # what it sets in them, such as ("spec", "replicas")
+    fields: tuple[
+        tuple[str, ...], ...
+    ] = ()  # the fields that the fault sets in those objects, such as ("spec", "replicas")
 
     @classmethod
     def from_pods(cls, *pods: Pod, **fields: Any) -> Victim:
@@ -50,7 +52,7 @@ class Victim(msgspec.Struct, frozen=True):
         )
 
     def by_pod(self) -> list[Victim]:
-        """Return a victim with only the name and the UID of each of its pods; none before any is chosen."""
+        """Return one victim for each pod, with only its name, namespace and UID. Without UIDs, the list is empty."""
         return [
             Victim("Pod", name, self.namespace, uids=(uid,)) for name, uid in zip(self.names, self.uids, strict=False)
         ]

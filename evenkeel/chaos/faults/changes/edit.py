@@ -1,4 +1,4 @@
-"""What a JSON merge patch (RFC 7386) does to an object, and how that is undone.
+"""Records what a JSON merge patch (RFC 7386) changes in an object, and undoes that change.
 
 Any value of an object may be a secret. Messages therefore name only fields, and the journal refers to a private file
 with the values, which the rollback empties.
@@ -59,10 +59,16 @@ class Edit(msgspec.Struct, frozen=True):
 
     forward: Manifest = {}
     backward: Manifest = {}
-    consumers: dict[str, list[str]] = {}  # `stale_pods.consumers` from before the edit
-    unready: dict[str, int] = {}  # and `stale_pods.unready_counts`
-    is_undone: bool = False  # in the object. A retry must not take the rollback of an outer patch for this edit
-    stale: list[str] | None = None  # the UIDs of the pods that started while it was in place, once they are known
+    consumers: dict[str, list[str]] = {}
+    """The pods that used the object before the edit, as `stale_pods.consumers` returns them."""
+    unready: dict[str, int] = {}
+    """The number of unready pods of each controller before the edit, from `stale_pods.unready_counts`."""
+    is_undone: bool = False
+    """Whether the object itself has been restored. A retry of the rollback must not restore it again, because it could
+    mistake the values that the rollback of an enclosing patch has written for this edit.
+    """
+    stale: list[str] | None = None
+    """The UIDs of the pods that started while the edit was in place. It is None until the rollback has found them."""
 
     @classmethod
     def between(cls, before: Manifest, after: Manifest) -> Edit:
@@ -72,9 +78,11 @@ class Edit(msgspec.Struct, frozen=True):
 
     def is_in_place(self, current: Manifest, field: Field) -> bool:
         """Return whether a field that was edited still has its new value in `current`."""
-        old, new, now = (value_at(each, field) for each in (self.backward, self.forward, current))
+        old, new, now = (value_at(manifest, field) for manifest in (self.backward, self.forward, current))
         if field in SHARED_LISTS:
-            return not _minus(_minus(new, old), now) and _minus(_minus(old, new), now) == _minus(old, new)
+            added, removed = _minus(new, old), _minus(old, new)
+            # Every added item must still be in the list, and no removed item may be back.
+            return not _minus(added, now) and _minus(removed, now) == removed
         return bool(now == new)
 
     def has_new_template(self, current: Manifest) -> bool:
@@ -86,7 +94,7 @@ class Edit(msgspec.Struct, frozen=True):
         return dict(undone(self.backward, self.forward, current, SHARED_LISTS))
 
     def save(self, file: Path) -> None:
-        """Replace `file` in one step with one that only this user can read. Raises `OSError`."""
+        """Write the edit to `file` atomically, so that only the current user can read it. Raises `OSError`."""
         with tempfile.NamedTemporaryFile(dir=file.parent, delete=False) as temporary:
             temporary.write(msgspec.json.encode(self))
             temporary.flush()
@@ -95,12 +103,14 @@ class Edit(msgspec.Struct, frozen=True):
 
 
 def _difference(old: Any, new: Any) -> Any:
+    """Return the merge patch that turns `old` into `new`."""
     if not (isinstance(old, dict) and isinstance(new, dict)):
         return new
     return {key: _difference(old.get(key), new.get(key)) for key in old | new if old.get(key) != new.get(key)}
 
 
 def _minus(items: list[Any] | None, removed: list[Any] | None) -> list[Any]:
+    """Return the items that are not in `removed`. None counts as an empty list."""
     return [item for item in items or () if item not in (removed or ())]
 
 
@@ -114,7 +124,9 @@ def fields(patch: Manifest, parent: Field = ()) -> Iterator[Field]:
 
 
 def send(rest: Rest, path: str, current: Manifest, patch: Manifest, query: Mapping[str, str] | None = None) -> Manifest:
-    """Patch the object at `path`, and return the result.
+    """Patch the object at `path`, provided that it still has the resourceVersion of `current`. Return the result.
+
+    An error keeps only the recognized causes from the server's response, because the rest may quote secrets.
 
     Raises:
         RestError: The request failed. The status is 409 if the object is no longer as in `current`.
@@ -140,9 +152,11 @@ def undo(
     revisions: Sequence[str] | None = None,
     accept_outage: bool = False,
 ) -> None:
-    """Undo a saved edit, and replace the pods that have its values. An object that has been replaced is left alone.
+    """Undo the edit that is saved in `edit_file`, and replace the pods that still have the patched values.
 
-    `revisions` are the UIDs of a workload's revisions before the edit. With them, the one that it has added is deleted.
+    The object at `path` is restored only if it still has this `uid`. `revisions` are the UIDs of a workload's revisions
+    before the edit. If they are given, the revision that the edit added is deleted. `accept_outage` allows the deletion
+    of a workload's only Ready pod. The file is emptied once a retry could achieve nothing more.
 
     Raises:
         IncompleteRollbackError: The object is restored, but some pods keep the patched values.
@@ -179,6 +193,7 @@ def undo(
 
 
 def _replace_consumers(rest: Rest, namespace: str, edit: Edit, accept_outage: bool) -> None:
+    """Replace the edit's stale pods. Raises `IncompleteRollbackError` if some must keep the patched value."""
     stale = [pod for pod in read_pods(rest, namespace) if pod.metadata.uid in (edit.stale or ())]
     replaceable = [pod.metadata.uid for pod in stale if not staged_updates.refusals(rest, [pod])]
     stale_pods.replace(rest, namespace, replaceable, edit.unready, accept_outage=accept_outage)
@@ -187,6 +202,7 @@ def _replace_consumers(rest: Rest, namespace: str, edit: Edit, accept_outage: bo
 
 
 def _restore(rest: Rest, path: str, current: Manifest, edit: Edit) -> None:
+    """Patch the object back to its old values, and warn about the fields that others have changed since the edit."""
     restored = edit.undone(current)
     if restored != current:
         send(rest, path, current, _difference(current, restored))
@@ -196,7 +212,8 @@ def _restore(rest: Rest, path: str, current: Manifest, edit: Edit) -> None:
 
 
 def _noted(file: Path, edit: Edit) -> Edit:
-    with suppress(OSError):  # only a retry needs it, and a full disk must not stop the rollback
+    """Save the rollback's progress in `file` if possible, and return `edit`."""
+    with suppress(OSError):  # only a retry needs the file, and a full disk must not stop the rollback
         edit.save(file)
     return edit
 

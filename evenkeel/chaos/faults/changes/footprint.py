@@ -42,7 +42,8 @@ def footprints(context: ExperimentContext, before: Manifest, after: Manifest) ->
     if rule is None or unknown:
         raise ClusterError(f"can't tell which pods depend on {', '.join(sorted(unknown))} of this {before['kind']}")
     hit = rule.footprint(context, msgspec.convert(before, rule.model), msgspec.convert(after, rule.model), changed)
-    # A surge takes no pod out of service, but gives its volume a second writer.
+    # A rollout that only surges takes no pod out of service. Its footprint is still returned, because an extra pod
+    # may be a second writer of a volume.
     return [hit] if hit.uids and (hit.max_pods > 0 or changed & {"spec.template", "spec.replicas"}) else []
 
 
@@ -51,18 +52,22 @@ def _of_pods(pods: Iterable[Pod], namespace: str = "", max_pods: float = math.in
 
 
 def _of_workload(context: ExperimentContext, old: Workload, new: Workload, changed: set[str]) -> Footprint:
+    """Return the workload's pods, with the number that scaling or a rollout can take out of service at once."""
     pods = [pod for pod in context.pods(old.namespace, old.spec.selector) if not pod.metadata.deletion_timestamp]
     if "spec.template" in changed and _leaves_a_service(context, old.namespace, old.spec.template, new.spec.template):
         return _of_pods(pods, old.namespace)
     kept = min(desired_replicas(old), desired_replicas(new))
     if changed & _ROLLOUT:  # the rollback is a rollout too, with the old strategy
-        kept -= max(rollout_bounds(each).unavailable for each in (old, new))
+        kept -= max(rollout_bounds(workload).unavailable for workload in (old, new))
     hit = _of_pods(pods, old.namespace, desired_replicas(old) - kept if kept > 0 else math.inf)
     return msgspec.structs.replace(hit, scaled_down_by=max(desired_replicas(old) - desired_replicas(new), 0))
 
 
 def _of_daemon_set(context: ExperimentContext, old: DaemonSet, new: DaemonSet, changed: set[str]) -> Footprint:
-    """Its pods may serve their nodes without a Service, so only a rolling update is bounded."""
+    """Return the footprint of a rolling update. Raises `ClusterError` if the DaemonSet may lose all of its pods.
+
+    The pods of a DaemonSet may serve their nodes without a Service, so the effect of losing all of them is unknown.
+    """
     placement = attrgetter("node_name", "node_selector", "affinity", "tolerations")
     hit = _of_workload(context, old, new, changed)
     if hit.max_pods == math.inf or placement(old.spec.template.spec) != placement(new.spec.template.spec):
@@ -71,7 +76,10 @@ def _of_daemon_set(context: ExperimentContext, old: DaemonSet, new: DaemonSet, c
 
 
 def _leaves_a_service(context: ExperimentContext, namespace: str, old: PodTemplate, new: PodTemplate) -> bool:
-    """Return whether the new pods would be Ready, so that the rollout goes on, but no endpoints of a Service."""
+    """Return whether pods of the new template would no longer serve a Service port that the old pods serve.
+
+    Such pods still become Ready, so the rollout goes on until the Service has lost all of the workload's pods.
+    """
     return any(
         _served_ports(service, old.metadata.labels, old.spec) - _served_ports(service, new.metadata.labels, new.spec)
         for service in context.rest.items(resource_path("services", namespace), Service)
@@ -79,7 +87,10 @@ def _leaves_a_service(context: ExperimentContext, namespace: str, old: PodTempla
 
 
 def _served_ports(service: Service, labels: dict[str, str] | None, spec: PodSpec) -> set[int | str | None]:
-    """Return the Service's target ports for which such a pod is an endpoint. One without ports has the port None."""
+    """Return the Service's target ports that a pod with these labels and this spec would serve.
+
+    A Service without ports is treated as having the single port None.
+    """
     if not matches_map(service.spec.selector, labels or {}):
         return set()
     containers = [*(spec.containers or ()), *(spec.init_containers or ())]
@@ -89,6 +100,7 @@ def _served_ports(service: Service, labels: dict[str, str] | None, spec: PodSpec
 
 
 def _of_service(context: ExperimentContext, old: Service, new: Service, changed: set[str]) -> Footprint:
+    """Return the Ready pods that serve a port of the Service for which the new selector would select no pod."""
     if not (old.spec.selector and new.spec.selector):
         raise ClusterError("can't tell which endpoints a Service has without a selector")
     pods = [pod for pod in context.rest.items(resource_path("pods", old.namespace), Pod) if pod.ready]
@@ -98,16 +110,19 @@ def _of_service(context: ExperimentContext, old: Service, new: Service, changed:
 
 
 def _of_node(context: ExperimentContext, old: Node, new: Node, changed: set[str]) -> Footprint:
-    """Return the pods that a new taint evicts, and those of DaemonSets that no longer select the node."""
+    """Return the node's pods that a NoExecute taint evicts, or whose DaemonSet no longer selects the node."""
     others = [node for node in context.cluster_state().nodes if node.name != old.name]
     if old.schedulable and not new.schedulable and not any(node.ready and node.schedulable for node in others):
         raise ClusterError("no schedulable node would be left, so no pod of the cluster could be replaced")
     # A taint that the patch removes comes back with the rollback, when other pods may have moved to the node.
-    old_taints, new_taints = ([t for t in node.spec.taints or () if t.effect == "NoExecute"] for node in (old, new))
+    old_taints = [taint for taint in old.spec.taints or () if taint.effect == "NoExecute"]
+    new_taints = [taint for taint in new.spec.taints or () if taint.effect == "NoExecute"]
     if any(taint not in new_taints for taint in old_taints):
         raise ClusterError("can't tell which pods will be evicted when the rollback restores the NoExecute taint")
     daemon_sets = context.rest.items("/apis/apps/v1/daemonsets", DaemonSet) if "metadata.labels" in changed else []
-    leaving = {each.key for each in daemon_sets if not matches_node_affinity(new, each.spec.template.spec)}
+    leaving = {
+        daemon_set.key for daemon_set in daemon_sets if not matches_node_affinity(new, daemon_set.spec.template.spec)
+    }
     query = {"fieldSelector": f"spec.nodeName={old.name}"}
     return _of_pods(
         pod
@@ -118,8 +133,15 @@ def _of_node(context: ExperimentContext, old: Node, new: Node, changed: set[str]
 
 
 def _evicts(taint: Taint, pod: Pod) -> bool:
-    """Source: Kubernetes documentation, "Taints and Tolerations". A block may outlast any `tolerationSeconds`."""
-    toleration = next((each for each in pod.spec.tolerations or () if toleration_matches(each, taint)), None)
+    """Return whether a NoExecute taint evicts the pod.
+
+    A toleration with `tolerationSeconds` does not protect the pod, because a test's block may last longer than that.
+
+    Source: Kubernetes documentation, "Taints and Tolerations".
+    """
+    toleration = next(
+        (candidate for candidate in pod.spec.tolerations or () if toleration_matches(candidate, taint)), None
+    )
     return toleration is None or toleration.toleration_seconds is not None
 
 
@@ -128,6 +150,8 @@ def _of_pod(context: ExperimentContext, old: Pod, new: Pod, changed: set[str]) -
 
 
 class _Rule(NamedTuple):
+    """How to find the footprint for one kind of object. The effect of fields outside `known_fields` is unknown."""
+
     model: type[Object]
     known_fields: set[str]
     footprint: Callable[[ExperimentContext, Any, Any, set[str]], Footprint]

@@ -25,7 +25,10 @@ POLL_S = 0.5
 
 
 class ObservedChange(Fault):
-    """The application's pods are followed while the test changes it. An instance runs once, and must be closed."""
+    """Watches the application's pods while the test changes the application.
+
+    An instance runs once, and the caller must `close` it.
+    """
 
     title = "observe a change"
     targets = {"application": "the application that the test changes"}
@@ -57,11 +60,14 @@ class ObservedChange(Fault):
         return {}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Let the block begin. The change comes later, so `finish` asks for its proof."""
+        """Return True, so that the block can begin. The change comes later, and `finish` checks that it happened."""
         return True
 
     def _finish(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
-        """Wait for the change to show, which an operator may delay, and then for its end."""
+        """Wait until the test's change has reached the pods and has finished. An operator may delay its start.
+
+        Raises `UnprovenError` if no pod was changed, and `ClusterError` if the change does not finish in time.
+        """
         since = time.monotonic()
         unfinished = ""
         for _ in attempts(end.timeout_s, POLL_S):
@@ -93,12 +99,14 @@ class ObservedChange(Fault):
         before, now = self._before[app], context.rest.get(api_path(app), Manifest)
         if _may_have_been_autoscaled(before, now):
             losses = [loss for loss in losses if loss.superseded or loss.evicted or not loss.deleted]
-            before, now = (without(each, [("spec", "replicas")]) for each in (before, now))
+            before, now = (without(manifest, [("spec", "replicas")]) for manifest in (before, now))
         if losses and not context.is_hit_by_others(app):
             return True
-        return history.pods_changed > self._began and now.get("spec") != before.get("spec")  # faults restore the spec
+        # A spec that still differs was changed by the test, because the rollback of a fault restores the spec.
+        return history.pods_changed > self._began and now.get("spec") != before.get("spec")
 
     def _unfinished(self, context: ExperimentContext, since: float) -> str:
+        """Return why the change is still in progress, or an empty string if the pods have settled."""
         assert self._follower is not None
         try:
             for app in context.applications:
@@ -135,6 +143,6 @@ def _may_have_been_autoscaled(before: Manifest, now: Manifest) -> bool:
     Source: Kubernetes documentation, "Server-Side Apply", on field management.
     """
     entries = now["metadata"].get("managedFields", ())
-    scalers = {each.get("manager") for each in entries if each.get("subresource") == "scale"}
+    scalers = {entry.get("manager") for entry in entries if entry.get("subresource") == "scale"}
     was_written = now["metadata"].get("generation") != before["metadata"].get("generation")
     return was_written and not AUTOSCALERS.isdisjoint(scalers)

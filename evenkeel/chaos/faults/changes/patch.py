@@ -38,7 +38,7 @@ from evenkeel.kube.rest import Rest, RestError, retry_on_conflict
 PATCHED = "patched"
 POLL_S = 0.5
 
-_applied: WeakValueDictionary[Path, Patch] = WeakValueDictionary()  # by their files, oldest first
+_applied: WeakValueDictionary[Path, Patch] = WeakValueDictionary()  # applied patches by edit file, oldest first
 
 
 @dataclass(frozen=True)
@@ -61,7 +61,8 @@ class NamedObject:
         if len(names) not in (1, 2) or not all((kind, *names)):
             raise ValueError(f"{text!r} names no object: write KIND/NAMESPACE/NAME, or KIND/NAME as for a node")
         resource = api_resources.find(rest, kind)
-        namespace = names[0] if len(names) == 2 else default_namespace if resource.namespaced else ""
+        implied_namespace = default_namespace if resource.namespaced else ""
+        namespace = names[0] if len(names) == 2 else implied_namespace
         if bool(namespace) != resource.namespaced:
             raise ValueError(f"{text!r}: write {kind}/{'NAMESPACE/' if resource.namespaced else ''}{names[-1]}")
         return cls(resource, namespace, names[-1])
@@ -79,15 +80,16 @@ class NamedObject:
 
     @property
     def kind(self) -> str:
-        """The kind, with its group if needed: a custom resource may be called Node too."""
+        """The kind, followed by its API group where needed, because a custom resource may also be called Node."""
         group, kind = self.resource.group, self.resource.kind
         return f"{kind}.{group}" if "." in group and not self.workload else kind
 
 
 class Patch(Fault):
-    """An object is patched for the length of a block. An instance runs once.
+    """Patches an object for the duration of a block. An instance runs once.
 
-    A workload's new template must roll out before the rollback, or be seen to stall if it is expected to get `stuck`.
+    If the patch changes a workload's pod template, the rollout must finish before the rollback. With `stuck=True`, the
+    rollout must stall instead.
     """
 
     title = "patch an object"
@@ -120,7 +122,7 @@ class Patch(Fault):
         needed = [Permission(verb, resource.name, resource.group, scope, named.name) for verb in ("get", "patch")]
         has_template = bool(value_at(self._patch, edit.TEMPLATE))
         self._adds_revision = has_template and resource.group == "apps" and named.kind in revision_history.RESOURCES
-        if self._adds_revision:  # these are for the rollback
+        if self._adds_revision:  # the rollback deletes the added revision
             needed += allow("list delete", revision_history.RESOURCES[named.kind], "apps", scope)
         if named.kind in stale_pods.KINDS or (has_template and named.kind in application.CONTROLLER_REVISION_KINDS):
             needed += allow("list delete", "pods", "", scope or named.name)
@@ -179,6 +181,8 @@ class Patch(Fault):
         return before != after == {"state": PATCHED}
 
     def _require_kept_volumes(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
+        """Return a refusal if the patch removes pods of a StatefulSet that deletes the volumes of removed pods."""
+
         def ordinals(workload: Manifest) -> set[int]:
             first = value_at(workload, ("spec", "ordinals", "start")) or 0
             return set(range(first, first + (value_at(workload, ("spec", "replicas")) or 0)))
@@ -225,12 +229,14 @@ class Patch(Fault):
         return set(map(rollout.revision, pods))
 
     def _lasts(self, context: ExperimentContext, victim: Victim) -> bool:
+        """Return whether the patch is still in place, ignoring what the patches of nested blocks have overridden."""
         current = context.rest.find(self._named.path, Manifest)
         if current is None:
             return True  # an autoscaler may remove a cordoned node
         patches = [patch for patch in _applied.values() if patch._uid == self._uid]
-        for inner in reversed(patches[patches.index(self) + 1 :]):  # they may override this one until their rollback
-            if inner._file.stat().st_size:
+        later_patches = patches[patches.index(self) + 1 :]
+        for inner in reversed(later_patches):
+            if inner._file.stat().st_size:  # the rollback of a patch empties its file
                 current = Edit.between(inner._before, inner._after).undone(current)
         return self._is_patched(current)
 
@@ -240,7 +246,7 @@ class Patch(Fault):
 
     def _changed_fields(self) -> list[Field]:
         return [
-            each for each in edit.fields(self._patch) if value_at(self._before, each) != value_at(self._after, each)
+            field for field in edit.fields(self._patch) if value_at(self._before, field) != value_at(self._after, field)
         ]
 
     def _is_patched(self, current: Manifest) -> bool:
@@ -248,6 +254,11 @@ class Patch(Fault):
         return all(made.is_in_place(current, field) for field in self._changed_fields())
 
     def _dry_run(self, rest: Rest) -> None:
+        """Send the patch as a dry run, and store the object's state before and after it.
+
+        Raises `UnprovenError` if the object was replaced, if the API server ignores a field of the patch, or if the
+        patch changes nothing.
+        """
         path, name = self._named.path, f"{self._named.kind} {self._named.name}"
         current = rest.get(path, Manifest)
         if self._before and current["metadata"]["uid"] != self._uid:
@@ -256,12 +267,15 @@ class Patch(Fault):
         self._before = current
         changed = self._changed_fields()
         unchanged = [field for field in edit.fields(self._patch) if field not in changed]
-        if dropped := [each for each in unchanged if not _has(value_at(current, each), value_at(self._patch, each))]:
+        if dropped := [
+            field for field in unchanged if not _has(value_at(current, field), value_at(self._patch, field))
+        ]:
             raise UnprovenError(f"the API server ignores {_names(dropped)} in the patch of {name}; leave that out")
         if not changed:
             raise UnprovenError(f"the patch changes nothing in {name}, so it would prove nothing; check its values")
 
     def _apply(self, rest: Rest) -> None:
+        """Save the edit for the rollback, and then patch the object."""
         consumers = stale_pods.consumers(rest, self._before)
         unready = stale_pods.unready_counts(rest, self._before) if consumers else {}
         self._dry_run(rest)
@@ -278,7 +292,10 @@ class Patch(Fault):
             replace(Edit.between(self._before, self._after), consumers=consumers, unready=unready).save(self._file)
 
     def _awaited(self, context: ExperimentContext) -> str:
-        """Return what is missing for the patch to be in effect, or an empty string."""
+        """Return why the patch is not in effect yet, or an empty string if it is.
+
+        A workload's controller must have seen the patch, and a workload that is scaled to zero must have no pods left.
+        """
         current = context.rest.get(self._named.path, Manifest)
         if not (self._changed_fields() and self._is_patched(current)):
             return "not patched"

@@ -71,6 +71,7 @@ def restore(cluster: Cluster, path: str, uid: str, revision_file: str) -> None:
 
 
 def _create(rest: Rest, workload: Manifest, saved: Manifest) -> bool:
+    """Create the saved revision again, without replicas. Return False if admission control rejects it."""
     revision = saved | {"metadata": {key: saved["metadata"].get(key) for key in _KEPT_METADATA}}
     if "spec" in revision:
         revision["spec"] |= {"replicas": 0}

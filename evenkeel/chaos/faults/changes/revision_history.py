@@ -32,9 +32,9 @@ def revisions(rest: Rest, workload: Manifest) -> dict[str, Manifest]:
     """Return the revisions of a Deployment, StatefulSet or DaemonSet by their UIDs. Raises `RestError`."""
     uid = workload["metadata"]["uid"]
     return {
-        each["metadata"]["uid"]: each
-        for each in rest.items(path_of(workload), Manifest)
-        if any(owner["uid"] == uid for owner in each["metadata"].get("ownerReferences", ()))
+        revision["metadata"]["uid"]: revision
+        for revision in rest.items(path_of(workload), Manifest)
+        if any(owner["uid"] == uid for owner in revision["metadata"].get("ownerReferences", ()))
     }
 
 
@@ -46,10 +46,11 @@ def remove(
     *,
     accept_outage: bool = False,
 ) -> None:
-    """Delete the patched revisions of the restored workload at `path`, except those with an `earlier` UID.
+    """Delete the revisions that a patch added to the workload at `path`, whose template is already restored.
 
-    A revision is deleted only when the controller has replaced its pods. `is_patched` gets an object with a
-    `spec.template`.
+    `earlier` holds the UIDs of the revisions from before the patch, which are kept. `is_patched` gets an object with a
+    `spec.template`, and returns whether that template has the patch. A revision is deleted only after its pods have
+    been replaced.
 
     Raises:
         RollbackError: The controller has not replaced those pods in time.
@@ -81,10 +82,15 @@ def remove(
 def _await_replacement(
     rest: Rest, app: Application, workload: Manifest, patched: Collection[Manifest], accept_outage: bool
 ) -> None:
-    """Wait for the pods of ControllerRevisions, and delete those that the update strategy would never replace."""
+    """Wait until the pods of the `patched` ControllerRevisions are replaced.
+
+    Pods that the update strategy would never replace, such as those of `OnDelete`, are deleted here.
+    """
     kept = kept_pods(application.workload(rest, app))
     # A DaemonSet labels its pods like their revision, and a StatefulSet with the revision's name.
-    hashes = {value_at(each, ("metadata", "labels", HASH_LABEL)) or each["metadata"]["name"] for each in patched}
+    hashes = {
+        value_at(revision, ("metadata", "labels", HASH_LABEL)) or revision["metadata"]["name"] for revision in patched
+    }
 
     def is_reverted(pod: Pod) -> bool:
         is_own = pod.controller is not None and (pod.controller.kind, pod.controller.name) == (app.kind, app.name)

@@ -23,11 +23,13 @@ FAILURES = (
     "ImagePullBackOff",
     "InvalidImageName",
 )
-"""Why a bad release's container waits. Unschedulable is no proof: a good pod may wait for an old one, or for a node."""
+"""The reasons of a waiting container that show a bad release. Being unschedulable is not among them, because a good pod
+may have to wait for an old pod to end, or for a new node.
+"""
 
 
 def revision(pod: Pod) -> str:
-    """Return a pod's revision. If its controller labels none, each pod counts as one."""
+    """Return a pod's revision label. A pod without such a label counts as its own revision, identified by its UID."""
     return revision_of(pod.labels) or pod.metadata.uid
 
 

@@ -40,7 +40,7 @@ _READ_AT_START = {
 }
 _READ_AT_ADMISSION = ("ServiceAccount", "LimitRange", "Namespace")
 KINDS = (*_READ_AT_START, *_READ_AT_ADMISSION)
-"""The kinds of the core group whose values a pod keeps."""
+"""The kinds of the core API group whose values a running pod keeps, even after the object has changed."""
 
 
 def consumers(rest: Rest, patched: Manifest) -> dict[str, list[str]]:
@@ -67,7 +67,7 @@ def consumers(rest: Rest, patched: Manifest) -> dict[str, list[str]]:
 
 
 def unready_counts(rest: Rest, patched: Manifest) -> dict[str, int]:
-    """Return how many pods of each controller are not Ready, by its name. Raises `RestError`."""
+    """Return the number of unready pods by controller name, in the patched object's namespace. Raises `RestError`."""
     pods = (
         pod for pod in read_pods(rest, namespace_of(patched)) if not (pod.finished or pod.metadata.deletion_timestamp)
     )
@@ -85,6 +85,7 @@ def config_maps(workload: Manifest) -> set[str]:
 
 
 def _readers(spec: Manifest, keys: Collection[str], name: str) -> set[str]:
+    """Return the names of the containers that use the ConfigMap or Secret `name`, directly or through a volume."""
     volumes = {volume["name"] for volume in spec.get("volumes", ()) if name in _references(volume, keys)}
     return {
         container["name"]
@@ -95,6 +96,7 @@ def _readers(spec: Manifest, keys: Collection[str], name: str) -> set[str]:
 
 
 def _references(value: Any, keys: Collection[str]) -> Iterator[str]:
+    """Yield the name of each object that a part of a manifest refers to under one of `keys`, at any depth."""
     if isinstance(value, list):
         for item in value:
             yield from _references(item, keys)
@@ -110,7 +112,8 @@ def replace(
 ) -> None:
     """Delete these pods gracefully, and wait for their replacements. Each workload loses one Ready pod at a time.
 
-    As many replicas as were `unready` before the patch, by `unready_counts`, need not become Ready.
+    `unready` is the result of `unready_counts` from before the patch. That many replicas of each controller need not
+    become Ready. `accept_outage` allows the deletion of a workload's only Ready pod.
 
     Raises:
         IncompleteRollbackError: Some must not be deleted, or a workload has stopped making progress.
@@ -121,7 +124,7 @@ def replace(
     for pod in pods:
         if pod.metadata.uid in uids:
             workloads.setdefault(application.owner_of(rest, pod), set()).add(pod.metadata.uid)
-    # One workload may need another in order to start, so none waits for its turn.
+    # The workloads are handled concurrently, because the new pods of one workload may need another in order to start.
     left = run_concurrently(lambda app: _replace_in(rest, app, workloads[app], unready, accept_outage), list(workloads))
     if problems := "; ".join(filter(None, left.values())):
         raise IncompleteRollbackError(problems)
@@ -130,7 +133,10 @@ def replace(
 def _replace_in(
     rest: Rest, app: Application, uids: Collection[str], unready: Mapping[str, int], accept_outage: bool
 ) -> str:
-    """Replace the stale pods of one workload. Return what is left to do, or an empty string."""
+    """Replace the stale pods of one workload, one at a time and unready pods first.
+
+    Return an empty string on success, and otherwise a message that says what the user still has to do.
+    """
     progress = rollback_progress.Replacement()
     complete_since = math.inf
     stale: list[Pod] = []
@@ -178,6 +184,7 @@ def _replace_in(
 
 
 def _why_not_deletable(app: Application, victim: Pod, pods: Sequence[Pod], accept_outage: bool) -> str:
+    """Return why the rollback must not delete `victim`, one of the workload's `pods`, or an empty string."""
     if app.is_known_by_pods:  # such as the pod of a Job or of a workflow
         return "no known controller would replace it without losing its work"
     if victim.ready and sum(pod.ready for pod in pods) == 1 and not accept_outage:

@@ -151,7 +151,13 @@ def _reboot_and_wait(context: ExperimentContext, node: str) -> None:
 def _container_ids(context: ExperimentContext, node: str) -> set[str]:
     """Return the ids of the containers on a node, as its kubelet last reported them."""
     pods = context.rest.items("/api/v1/pods", Pod, {"fieldSelector": f"spec.nodeName={node}"})
-    return {c.container_id for p in pods if not p.finished for c in p.status.container_statuses or () if c.container_id}
+    return {
+        status.container_id
+        for pod in pods
+        if not pod.finished
+        for status in pod.status.container_statuses or ()
+        if status.container_id
+    }
 
 
 def _stale_status(context: ExperimentContext, node: str, old_containers: set[str]) -> list[str]:

@@ -30,7 +30,7 @@ DNS_UNRESOLVED = "silent"
 
 
 def dns_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for which a pod resolves and calls the API's Service. That tests DNS, kube-proxy and the CNI."""
+    """Return a poller that makes a pod resolve and call the API's Service, which tests DNS, kube-proxy and the CNI."""
 
     def poll() -> Mapping[str, Any]:
         try:

@@ -72,6 +72,7 @@ class ZoneOutage(Fault):
             for zone, nodes in zones.items()
             if target == "leader" or leader not in nodes
         ]
+        # Prefer a zone that runs the application, then the zone of etcd's leader, then the zone with the most replicas.
         return min(
             candidates, key=lambda zone: (not zone.replicas, leader not in zone.nodes, -zone.replicas, zone.name)
         )

@@ -30,7 +30,9 @@ TLS_STATUS_TRUSTED = "trusted"
 
 
 def tls_status(context: ExperimentContext, victim: Victim) -> str:
-    """Return `TLS_STATUS_TRUSTED` or the x509 error of kubectl on the victim's node, which bypasses the load balancer.
+    """Return `TLS_STATUS_TRUSTED` if kubectl accepts the API server's certificate, and otherwise the x509 error.
+
+    kubectl runs on the victim's node and connects to that node's API server, which bypasses the load balancer.
 
     Raises:
         ClusterError: The request failed for another reason.
@@ -73,13 +75,17 @@ class CertificateExpiry(Fault):
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         addresses = {node.name: node.address for node in context.cluster.nodes()}
-        pods = [p for p in context.cluster_state().component(API_SERVER) if p.ready and p.spec.node_name in addresses]
+        pods = [
+            server
+            for server in context.cluster_state().component(API_SERVER)
+            if server.ready and server.spec.node_name in addresses
+        ]
         if not pods:
             raise NoVictimError(
                 f"no Ready pod of {API_SERVER} in kube-system is on a node that Evenkeel can access; "
                 "see `evenkeel cluster doctor`"
             )
-        pod = max(pods, key=lambda p: p.name)
+        pod = max(pods, key=lambda server: server.name)
         node = pod.spec.node_name
         reason = f"serving on {addresses[node]}"
         return Victim("Certificate", pod.name, pod.namespace, (node,), reason=reason, addresses=(addresses[node],))
@@ -117,8 +123,6 @@ def renew(cluster: Cluster, node: str) -> None:
     except ClusterError:
         renewed = False
     finish = node_files.discard_backup if renewed else node_files.restore_backup
-    for path in (
-        KEY_PATH,
-        CERTIFICATE_PATH,
-    ):  # the certificate is last, because a retry starts over while it has a backup
+    # The certificate comes last, because a retry of this rollback does nothing once the certificate has no backup.
+    for path in (KEY_PATH, CERTIFICATE_PATH):
         finish(cluster, node, path)

@@ -22,7 +22,7 @@ from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum
 from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 
-# The API server's clients restart first. Then the API server shuts down gracefully, and etcd while it has no client.
+# The API server's clients restart first, and then the API server itself. etcd restarts last, while it has no client.
 RESTART_ORDER = ("kube-scheduler", "kube-controller-manager", "kube-apiserver", "etcd")
 TERMINATION_GRACE_PERIOD_S = 30.0  # the default termination grace period of a pod
 READY_TIMEOUT_S = 330.0  # the restart back-off of a container is up to five minutes
@@ -93,6 +93,7 @@ class CertificateRenewal(Fault):
 
 
 def _read_serials(cluster: Cluster, node: str) -> dict[str, str]:
+    """Return "SERIAL until DATE TIME" for each certificate of a node except the CAs, by file name without `.crt`."""
     names = shell(cluster, node, f"cd {certificates.PKI_DIRECTORY} && ls *.crt etcd/*.crt | grep -v ca.crt").split()
     pem = shell(cluster, node, f"cd {certificates.PKI_DIRECTORY} && cat {' '.join(names)}")
     loaded = x509.load_pem_x509_certificates(pem.encode())

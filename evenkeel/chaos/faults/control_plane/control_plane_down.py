@@ -45,7 +45,9 @@ class ControlPlaneDown(Fault):
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the API servers' nodes as `members`. They are not `nodes`, because other pods keep running.
+        """Return a victim with the API servers' nodes in `members`.
+
+        The victim's `nodes` stay empty, because all other pods on those nodes keep running.
 
         Raises:
             NoVictimError: No API server pod is visible, as with a managed control plane.

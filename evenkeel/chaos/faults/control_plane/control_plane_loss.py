@@ -103,7 +103,8 @@ def replace_control_plane(cluster: Cluster, node: str, lost: str, peers: Sequenc
         ClusterError: The machine or etcd could not be reached.
         RollbackError: The new member did not become a voting member in time, or the node did not report its pods.
     """
-    member = next((m for m in member_replacement.list_members(cluster, node) if set(m.peers) & set(peers)), None)
+    listed = member_replacement.list_members(cluster, node)
+    member = next((candidate for candidate in listed if set(candidate.peers) & set(peers)), None)
     if member is None or cluster.is_off(node) or not member_replacement.is_running(cluster, node, member):
         if member is not None:
             member_replacement.remove_member(cluster, node, member.hex_id)
@@ -119,12 +120,15 @@ def replace_control_plane(cluster: Cluster, node: str, lost: str, peers: Sequenc
 
 
 def _reports_its_pods(rest: Rest, name: str) -> bool:
-    """Until the new Node has its mirror pods, none of them is unready, and so the cluster would look healthy."""
+    """Return whether the new Node has a mirror pod for each control-plane component.
+
+    The rollback must wait for these pods. Until they exist, no pod is unready, so the cluster would look healthy.
+    """
     with suppress(RestError):
         state = ClusterState.read(rest)
         for node in (node for node in state.nodes if node.name == name):
             created = (pod.metadata.creation_timestamp for pod in state.control_plane if pod.spec.node_name == name)
-            # Older ones are those of the lost machine, which the garbage collector has yet to delete.
+            # Pods that are older than the Node belong to the lost machine, and await the garbage collector.
             new = [at for at in created if at and at >= (node.metadata.creation_timestamp or "")]
             return len(new) >= len(CONTROL_PLANE_COMPONENTS)
     return False

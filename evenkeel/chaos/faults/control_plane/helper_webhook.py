@@ -93,7 +93,7 @@ def manifests(webhook: str, certificate: bytes, key: bytes = b"") -> list[dict[s
 
 @rollback_action("delete-webhook")
 def delete_webhook(cluster: Cluster, webhook: str) -> None:
-    """Delete those of the webhook's objects that exist. The configuration goes first, which ends the rejections."""
+    """Delete the webhook's objects, if they exist. The configuration is deleted first, which ends the rejections."""
     rest = Rest.for_cluster(cluster)
     rest.delete(f"{CONFIGURATIONS_PATH}/{quote_name(webhook)}")
     for plural in ("services", "secrets"):

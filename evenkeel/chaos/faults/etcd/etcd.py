@@ -72,9 +72,8 @@ class _Members(msgspec.Struct):
 class Leadership(msgspec.Struct, frozen=True):
     """The leader of etcd and the Raft term, as one member reports them."""
 
-    leader: (
-        str  # the member's name, which is its node's name in kubeadm clusters; `ABSENT_EVIDENCE` if there is no leader
-    )
+    leader: str
+    """The leader's member name, which is its node's name in kubeadm clusters. `ABSENT_EVIDENCE` if there is none."""
     term: int
 
 
@@ -88,7 +87,7 @@ def leadership(context: ExperimentContext, avoid: Collection[str] = ()) -> Leade
     Raises:
         EtcdUnavailableError: No member responded with a leader.
     """
-    pods = [p for p in context.cluster_state().component("etcd") if p.ready and p.spec.node_name not in avoid]
+    pods = [pod for pod in context.cluster_state().component("etcd") if pod.ready and pod.spec.node_name not in avoid]
 
     def query(pod: Pod) -> Leadership:
         reported = read_leadership(partial(_etcdctl_in_pod, context, pod))

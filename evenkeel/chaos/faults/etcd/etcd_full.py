@@ -110,7 +110,10 @@ def alarms(cluster: Cluster) -> list[str]:
         raised = members.etcdctl_json(cluster, node, "alarm", "list").get("alarms") or []
         names = {member.id: member.name for member in members.member_list(cluster, node)} if raised else {}
         kinds = {1: "NOSPACE", 2: "CORRUPT"}
-        return [f"{kinds.get(a.get('alarm'), a.get('alarm'))} of {names.get(a.get('memberID'), '?')}" for a in raised]
+        return [
+            f"{kinds.get(alarm.get('alarm'), alarm.get('alarm'))} of {names.get(alarm.get('memberID'), '?')}"
+            for alarm in raised
+        ]
 
     return members.on_any_member(cluster, query)
 
@@ -148,6 +151,7 @@ def free_space(cluster: Cluster, node: str) -> None:
 
 
 def _delete_filler(cluster: Cluster, node: str) -> None:
+    """Delete the filler keys through the member on `node`, free their space, and disarm the alarm."""
     revision = members.etcdctl_json(cluster, node, "del", FILLER_KEY_PREFIX, "--prefix")["header"]["revision"]
     # An earlier attempt may have compacted this revision, and a member may be off. If the database is still full, the
     # alarm comes back and is reported.

@@ -66,6 +66,7 @@ class EtcdQuorumLoss(Fault):
                 f"etcd has {len(nodes)} Ready pod(s) in kube-system; "
                 f"{MIN_MEMBERS} or more are needed: wait until they are Ready, or skip this fault"
             )
+        # The leader sorts first for the target "leader", and last otherwise. At least half of the members are stopped.
         preferred = sorted(nodes, key=lambda node: ((node != leader) == (target == "leader"), node))
         stopped = tuple(sorted(preferred[: len(nodes) - len(nodes) // 2]))
         reason = f"{len(stopped)} of {len(nodes)} members" + (", the leader among them" if leader in stopped else "")

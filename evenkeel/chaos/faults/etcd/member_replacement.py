@@ -40,9 +40,9 @@ def select_member(context: ExperimentContext, target: str) -> Victim:
     """
     victim = members.select_pod(context, target)
     all_members = members.member_list(context.cluster, victim.node)
-    member = next((m for m in all_members if m.name == victim.node), None)
+    member = next((candidate for candidate in all_members if candidate.name == victim.node), None)
     if member is None:
-        names = [m.name for m in all_members]
+        names = [candidate.name for candidate in all_members]
         raise NoVictimError(
             f"no etcd member is named after node {victim.node}, "
             f"as this fault needs (members: {names}); skip it on this cluster"
@@ -53,16 +53,20 @@ def select_member(context: ExperimentContext, target: str) -> Victim:
 def member_id_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
     """Return the id under which the other members list the member on the victim's node."""
     listed = list_members(context.cluster, victim.node)
-    ids = [m.hex_id for m in listed if set(victim.addresses) & set(m.peers) or m.name == victim.node]
+    ids = [
+        member.hex_id for member in listed if set(victim.addresses) & set(member.peers) or member.name == victim.node
+    ]
     return {f"member id of etcd on {victim.node}": ", ".join(ids) or ABSENT_EVIDENCE}
 
 
 def check_replaced(context: ExperimentContext, victim: Victim) -> list[Check]:
     """Check that every member has started, and that a new voting member runs on the victim's node."""
     listed = list_members(context.cluster)
-    all_started = all(m.name for m in listed)
-    replaced = any(m.name == victim.node and m.hex_id != victim.uid and m.is_voter for m in listed)
-    summary = ", ".join(f"{m.name or 'not started'} {m.hex_id}{' (learner)' if m.learner else ''}" for m in listed)
+    all_started = all(member.name for member in listed)
+    replaced = any(member.name == victim.node and member.hex_id != victim.uid and member.is_voter for member in listed)
+    summary = ", ".join(
+        f"{member.name or 'not started'} {member.hex_id}{' (learner)' if member.learner else ''}" for member in listed
+    )
     return [checked("member-replaced", all_started and replaced, f"{victim.uid} was lost; members now: {summary}")]
 
 
@@ -152,8 +156,12 @@ def remove_member(cluster: Cluster, node: str, member_id: str) -> None:
 
 
 def join(cluster: Cluster, node: str, peers: Sequence[str]) -> None:
-    """Add a new member on a node and promote it. One from an earlier attempt that does not run is removed first."""
-    member = next((m for m in list_members(cluster, node) if set(m.peers) & set(peers)), None)
+    """Add a new member on a node, and promote it to a voting member.
+
+    If an earlier attempt has added a member that still runs, that member is promoted. If it does not run, it is removed
+    first.
+    """
+    member = next((candidate for candidate in list_members(cluster, node) if set(candidate.peers) & set(peers)), None)
     if member is not None and not is_running(cluster, node, member):
         remove_member(cluster, node, member.hex_id)
         member = None
@@ -185,7 +193,7 @@ def add_learner(cluster: Cluster, node: str, peers: Sequence[str]) -> Member:
 
 def _joining_manifest(cluster: Cluster, node: str) -> str:
     """Return the node's etcd manifest with the flags for joining an existing cluster."""
-    urls = ",".join(f"{m.name or node}={url}" for m in list_members(cluster, node) for url in m.peers)
+    urls = ",".join(f"{member.name or node}={url}" for member in list_members(cluster, node) for url in member.peers)
     original = node_files.read_original(cluster, node, ETCD_MANIFEST)
     manifest = static_pods.with_flag(original, "initial-cluster-state", "existing")
     return static_pods.with_flag(manifest, "initial-cluster", urls)
@@ -201,7 +209,7 @@ def promote(cluster: Cluster, node: str, member: Member) -> None:
     problem = "it has not started"
     for _ in attempts(JOIN_TIMEOUT_S, RETRY_INTERVAL_S):
         try:
-            if not any(m.id == member.id and m.is_voter for m in list_members(cluster, node)):
+            if not any(listed.id == member.id and listed.is_voter for listed in list_members(cluster, node)):
                 members.on_any_member(cluster, lambda via: members.etcdctl(cluster, via, *command), [node])
             break
         except EtcdUnavailableError as error:
@@ -238,7 +246,7 @@ def wait_until_voting(cluster: Cluster, node: str) -> None:
     for _ in attempts(JOIN_TIMEOUT_S, RETRY_INTERVAL_S):
         try:
             status = members.member_status(cluster, node)
-            voting = status.header.member_id in {m.id for m in list_members(cluster, node) if m.is_voter}
+            voting = status.header.member_id in {member.id for member in list_members(cluster, node) if member.is_voter}
             if status.leader and not status.learner and voting:
                 return
             problem = f"it sees leader {status.leader:x}, votes: {voting}"

@@ -48,7 +48,7 @@ def select_pod(context: ExperimentContext, target: str) -> Victim:
     """
     leader = leader_node(context.cluster)
     wants_leader = target == "leader"
-    pods = sorted((p for p in context.cluster_state().component("etcd") if p.ready), key=lambda p: p.name)
+    pods = sorted((pod for pod in context.cluster_state().component("etcd") if pod.ready), key=lambda pod: pod.name)
     candidates = [pod for pod in pods if (pod.spec.node_name == leader) == wants_leader]
     if not candidates:
         raise NoVictimError(
@@ -95,9 +95,8 @@ def etcdctl(cluster: Cluster, node: str, *command: str, timeout_s: float = COMMA
         raise EtcdUnavailableError(f"{node}: {error}") from error
     if result.returncode:
         lines = result.stderr.strip().splitlines() or [f"exit {result.returncode}"]
-        raise EtcdUnavailableError(
-            f"`etcdctl {command[0]}` failed on node {node}: {lines[-1][-200:]}"
-        )  # earlier lines are JSON logs
+        # Only the last line is the error. The earlier lines are JSON logs.
+        raise EtcdUnavailableError(f"`etcdctl {command[0]}` failed on node {node}: {lines[-1][-200:]}")
     return result.stdout
 
 
@@ -148,6 +147,7 @@ def leader_node(cluster: Cluster) -> str:
 
 def pid(cluster: Cluster, node: str, program: str = "etcd") -> str:
     """Return the process id of a program in the node's PID namespace, as text; `ABSENT_EVIDENCE` if it does not run."""
+    # The kernel keeps only the first 15 characters of a program's name in `comm`.
     result = cluster.exec(node, ["sh", "-c", 'grep -slx "$1" /proc/[0-9]*/comm', "-", program[:15]])
     return " ".join(path.split("/")[2] for path in result.stdout.split()) or ABSENT_EVIDENCE
 

@@ -32,16 +32,16 @@ _GRACE_PERIOD_ARGUMENTS = ("grace_period", "grace_period_seconds", "gracePeriod"
 
 
 class Activity(msgspec.Struct, frozen=True, kw_only=True):
-    """One call that a file makes. Unless its provider shows otherwise, it may change anything."""
+    """One call that an experiment file makes. It may change anything, unless its provider is known to be read-only."""
 
     name: str
     section: Section = "method"
     read_only: bool = False
     function: str = ""  # set only for a function of chaostoolkit-kubernetes
     arguments: Document = {}  # of `function`, with its defaults and the variables that are known before the run
-    namespaces: frozenset[str] = frozenset()  # those that it is known to change
+    namespaces: frozenset[str] = frozenset()  # the namespaces that the call is known to change
     force_deletes_in: frozenset[str] = frozenset()  # the namespaces in which it may remove a pod that still runs
-    connection: tuple[tuple[str, str], ...] = ()  # its own choice of a cluster, such as ("KUBERNETES_CONTEXT", "prod")
+    connection: tuple[tuple[str, str], ...] = ()  # settings that select a cluster: ("KUBERNETES_CONTEXT", "prod")
 
 
 def validate(document: Document) -> None:
@@ -130,7 +130,7 @@ def is_namespace_name(text: str) -> bool:
 def dereference(document: Document, step: Document) -> dict[str, Any]:
     """Return a copy of the activity that Chaos Toolkit runs for `step`. Raises `ValueError` for an unknown `ref`."""
     if reference := step.get("ref"):
-        named = {each.get("name"): each for each in (*document["method"], *_hypothesis(document))}
+        named = {activity.get("name"): activity for activity in (*document["method"], *_hypothesis(document))}
         if reference not in named:
             raise ValueError(f"ref {reference!r} names no activity of the method or the hypothesis")
         step = named[reference]
@@ -152,6 +152,11 @@ def _hypothesis(document: Document) -> list[Document]:
 
 
 def _activity(step: Document, variables: Document, declared: Set[str]) -> Activity:
+    """Return the `Activity` for one step of a file, whose provider is a Python function, a process or HTTP.
+
+    `variables` holds the values that are known before the run. `declared` holds the names of all variables and secrets
+    that the file declares.
+    """
     from chaoslib import substitute
 
     name = str(step.get("name"))
@@ -170,6 +175,7 @@ def _activity(step: Document, variables: Document, declared: Set[str]) -> Activi
 
 
 def _python(name: str, module: str, function_name: str, arguments: Document, declared: Set[str]) -> Activity:
+    """Return the `Activity` for a call of a Python function. Only modules of chaostoolkit-kubernetes are imported."""
     if module == TOOLKIT:  # it would take its cluster from the environment
         raise ValueError(f"{name} uses {TOOLKIT}, which is only for a file whose method is one built-in fault")
     settings = tuple(_cluster_settings(arguments))
@@ -182,7 +188,9 @@ def _python(name: str, module: str, function_name: str, arguments: Document, dec
     if function.__module__.endswith(".probes"):
         return Activity(name=name, read_only=True, connection=settings)
     parameters = inspect.signature(function).parameters.values()
-    arguments = {each.name: each.default for each in parameters if each.default is not each.empty} | dict(arguments)
+    arguments = {
+        parameter.name: parameter.default for parameter in parameters if parameter.default is not parameter.empty
+    } | dict(arguments)
     is_about_namespace = function.__module__ == "chaosk8s.namespace.actions"
     namespaces = _namespaces({"ns": arguments["name"]} if is_about_namespace else arguments)
     deletes_nodes = function.__name__ == "delete_nodes"  # Kubernetes then force-deletes their pods
@@ -197,19 +205,23 @@ def _python(name: str, module: str, function_name: str, arguments: Document, dec
 
 
 def _force_deletions(arguments: object, namespaces: frozenset[str]) -> frozenset[str]:
-    """Return the namespaces that a call may hit, if one of its arguments may be a grace period of zero."""
+    """Return the namespaces in which a call may force-delete pods, because it may pass a grace period of zero.
+
+    If the call's `namespaces` are unknown, it may do so in all namespaces.
+    """
     periods = (part.get(key) for part in _mappings(arguments) for key in _GRACE_PERIOD_ARGUMENTS)
     return frozenset(namespaces or {ALL_NAMESPACES}) if any(map(commands.may_be_zero, periods)) else frozenset()
 
 
 def _namespaces(arguments: Document) -> frozenset[str]:
+    """Return the namespaces that a call's arguments name, either as lists or as comma-separated text."""
     values = [arguments[key] for key in _NAMESPACE_ARGUMENTS if arguments.get(key) is not None]
     lists = [value if isinstance(value, list) else str(value).split(",") for value in values]
     return frozenset(str(name).strip() for names in lists for name in names)
 
 
 def _plausible(namespaces: Iterable[str], declared: Set[str]) -> frozenset[str]:
-    """Keep the values that can mean a Kubernetes namespace, also once the file's `declared` variables are known."""
+    """Return the values that can name a namespace: valid names, `ALL_NAMESPACES`, and uses of `declared` variables."""
     return frozenset(
         name
         for name in namespaces
@@ -218,7 +230,10 @@ def _plausible(namespaces: Iterable[str], declared: Set[str]) -> frozenset[str]:
 
 
 def _process(name: str, path: str, arguments: Any, declared: Set[str]) -> Activity:
-    """A program always needs consent. Its command line can only add a refusal."""
+    """Return the `Activity` for a program, with the namespaces and the cluster that its command line names.
+
+    Running a program always needs the user's consent. What is found in the command line can only lead to a refusal.
+    """
     if isinstance(arguments, dict):
         arguments = [word for pair in arguments.items() for word in pair]
     if isinstance(arguments, list):
@@ -235,11 +250,13 @@ def _process(name: str, path: str, arguments: Any, declared: Set[str]) -> Activi
 
 
 def _cluster_settings(value: object) -> Iterator[tuple[str, str]]:
+    """Yield `(name, value)` for each setting of `CLUSTER_OPTIONS` that is set anywhere in `value`."""
     for part in _mappings(value):
         yield from ((key, str(part[key])) for key in CLUSTER_OPTIONS if part.get(key))
 
 
 def _mappings(value: object) -> Iterator[dict[str, Any]]:
+    """Yield every dictionary in `value`, at any depth, including `value` itself."""
     if isinstance(value, dict):
         yield value
         value = list(value.values())

@@ -43,7 +43,7 @@ MARKER_VARIABLE = "EVENKEEL_EXPERIMENT_ID"
 
 
 class Pending(msgspec.Struct, kw_only=True):
-    """The rollbacks that have not succeeded yet, and what they need to run as they would have."""
+    """The rollbacks that have not succeeded yet, with the settings that another process needs in order to run them."""
 
     rollbacks: list[dict[str, Any]]
     configuration: dict[str, Any]
@@ -64,7 +64,10 @@ class Job(NamedTuple):
 
 
 class Report(NamedTuple):
-    """What has failed so far. Unless the experiment has `ended`, it waits after its method for `RESUME` or `ABORT`."""
+    """The failures so far, which the child process sends to its parent.
+
+    If `ended` is False, the experiment has finished its method, and waits for `RESUME` or `ABORT`.
+    """
 
     failures: list[str]
     ended: bool = True
@@ -73,7 +76,8 @@ class Report(NamedTuple):
 class _Tracker:
     """Keeps the file of pending rollbacks up to date. Chaos Toolkit calls it as a `RunEventHandler`.
 
-    Chaos Toolkit ignores the exceptions of a handler, and so the events for which it has no method.
+    This class needs no method for the events that it does not use, because Chaos Toolkit ignores every exception of a
+    handler, including the one for a missing method.
     """
 
     def __init__(self, pending: Pending, path: Path) -> None:
@@ -89,7 +93,10 @@ class _Tracker:
     def running(
         self, experiment: Document, journal: Document, configuration: Document, secrets: Document, *_: object
     ) -> None:
-        """Keep the values from before the fault: later, a probe or the environment may name another victim."""
+        """Store the configuration values that the rollbacks need, as they are before the fault.
+
+        If a probe or an environment variable were evaluated again later, it might name another victim.
+        """
         self._secrets = secrets
         used = variable_names(self.pending.rollbacks)
         self.pending.configuration = {
@@ -104,10 +111,11 @@ class _Tracker:
     def activity_completed(self, activity: Document, run: Document) -> None:
         with self._lock:
             if not _failure(run):
-                self.pending.rollbacks = [each for each in self.pending.rollbacks if each is not activity]
+                self.pending.rollbacks = [rollback for rollback in self.pending.rollbacks if rollback is not activity]
             self.save()
 
     def save(self) -> None:
+        """Write the pending rollbacks to their file atomically, or delete the file if none is left."""
         with self._lock:
             if not self.pending.rollbacks:
                 self._path.unlink(missing_ok=True)
@@ -120,29 +128,36 @@ class _Tracker:
             Path(file.name).replace(self._path)
 
     def redacted(self, message: str) -> str:
+        """Return `message` with the experiment's secrets hidden."""
         for secret in _strings(self._secrets):
             message = message.replace(secret, redact.HIDDEN)
         return redact.message(message)
 
 
 class _ExperimentTracker(_Tracker):
-    """Also waits after the method, and decides whether the rollbacks are due."""
+    """The tracker for a whole experiment. It also pauses after the method until the parent lets it continue.
+
+    The rollbacks become due once an activity that can change something has started. Until then, they are neither saved
+    nor run.
+    """
 
     def __init__(self, job: Job, changes: Sequence[Activity], parent: Connection) -> None:
         super().__init__(job.pending, job.pending_path)
-        self._due = any(each.section in ("configuration", "controls") for each in changes)  # they run without an event
-        self._changing_probes = {each.name for each in changes if each.section == "hypothesis"}
+        # No event announces the activities of these sections, so their rollbacks are due from the start.
+        self._due = any(change.section in ("configuration", "controls") for change in changes)
+        self._changing_probes = {change.name for change in changes if change.section == "hypothesis"}
         self._journal: dict[str, Any] = {}
         self._parent = parent
         self._resumed = threading.Event()
         self._rolling_back = threading.Event()
 
     def follow_parent(self) -> None:
-        """Obey the parent's commands from now on, and end with it."""
+        """Start a thread that handles the parent's commands, and that ends this process if the parent goes away."""
         signal.signal(signal.SIGINT, self._interrupt)
         threading.Thread(target=self._listen, daemon=True).start()
 
     def _listen(self) -> None:
+        """Handle `RESUME` and `ABORT`. Exit if the parent is gone, or if the rollbacks don't begin after an abort."""
         try:
             while True:
                 if self._parent.recv() == RESUME:
@@ -155,12 +170,14 @@ class _ExperimentTracker(_Tracker):
             os._exit(1)  # the rollbacks are left to whoever heals the journal, so that they don't run twice at once
 
     def _interrupt(self, *_: object) -> None:
+        """Handle a signal: kill the experiment's programs and interrupt it, unless the rollbacks have begun."""
         if not self._rolling_back.is_set():
             kill_marked(MARKER_VARIABLE, str(self._path))
             raise KeyboardInterrupt
 
     def begin(self) -> None:
-        # Not earlier, because `use_cluster` may start a process of Evenkeel's own. It also restores the environment.
+        # The marker is set only now, because `use_cluster` may start one of Evenkeel's own processes, which must not
+        # be marked. `use_cluster` also restores the environment afterwards.
         os.environ[MARKER_VARIABLE] = str(self._path)
         super().begin()
 
@@ -196,6 +213,7 @@ class _ExperimentTracker(_Tracker):
 
 
 def _execute(document: Document, cluster: ClusterAccess, tracker: _Tracker, *, validate: bool) -> list[str]:
+    """Run an experiment with Chaos Toolkit, and return a message for each failure, with secrets hidden."""
     from chaoslib.experiment import ensure_experiment_is_valid, run_experiment
 
     logging.getLogger("chaostoolkit").setLevel(logging.CRITICAL + 1)  # its messages are also in its journal
@@ -215,11 +233,11 @@ def _execute(document: Document, cluster: ClusterAccess, tracker: _Tracker, *, v
 
 
 def _failures(journal: Document) -> Iterator[str]:
+    """Yield a message for each failed activity and violated hypothesis in a journal, and for an abnormal end."""
     yield from _failed_activities([*journal["run"], *journal["rollbacks"]])
     for when, states in journal["steady_states"].items():
-        deviated = [
-            each for each in (states if when == "during" else [states]) if each and not each["steady_state_met"]
-        ]
+        evaluations = states if when == "during" else [states]
+        deviated = [state for state in evaluations if state and not state["steady_state_met"]]
         if deviated:
             probe = deviated[0]["probes"][-1]["activity"]["name"]
             yield f"its steady-state hypothesis does not hold {when} the method: {probe} is not within its tolerance"
@@ -232,7 +250,11 @@ def _failed_activities(runs: Sequence[Document]) -> list[str]:
 
 
 def _failure(run: Document) -> str:
-    """Return why an activity failed, if it did. For Chaos Toolkit, any exit code or HTTP status is a success."""
+    """Return why an activity failed, or an empty string if it succeeded.
+
+    Chaos Toolkit counts any exit code or HTTP status as a success. Here, a nonzero exit code or a status of 400 or more
+    is a failure, unless the activity's tolerance lists it.
+    """
     if run.get("status") != "succeeded":
         return str((run.get("exception") or ["it did not finish"])[-1]).strip()
     kind = run["activity"]["provider"]["type"]
@@ -240,9 +262,8 @@ def _failure(run: Document) -> str:
         return ""
     status = run["output"]["status"]
     tolerance = run["activity"].get("tolerance")
-    if any(
-        type(each) is int and each == status for each in (tolerance if isinstance(tolerance, list) else [tolerance])
-    ):
+    tolerated = tolerance if isinstance(tolerance, list) else [tolerance]
+    if any(type(code) is int and code == status for code in tolerated):
         return ""
     if kind == "process":
         return f"exit code {status}" if status else ""
@@ -250,6 +271,7 @@ def _failure(run: Document) -> str:
 
 
 def _strings(secrets: Document) -> Iterator[str]:
+    """Yield each non-empty value of the nested `secrets` as text."""
     for value in secrets.values():
         if isinstance(value, dict):
             yield from _strings(value)
@@ -258,7 +280,10 @@ def _strings(secrets: Document) -> Iterator[str]:
 
 
 def _list_pods_with_volumes() -> None:
-    """Give listed pods an empty list for no volumes: `drain_nodes` raises `TypeError` for the client's None."""
+    """Patch the Kubernetes client so that a listed pod without volumes has an empty list instead of None.
+
+    The action `drain_nodes` raises `TypeError` for None.
+    """
     from kubernetes.client import CoreV1Api
 
     original = CoreV1Api.list_pod_for_all_namespaces
@@ -301,7 +326,7 @@ def main(descriptor: int) -> None:
     with ExitStack() as scope:
         try:
             os.chdir(job.pending.directory)
-        except OSError:  # in any other than an empty directory, a relative path could hit the wrong file
+        except OSError:  # fall back to an empty directory, where a relative path can't hit the wrong file
             os.chdir(scope.enter_context(tempfile.TemporaryDirectory()))
         try:
             failures = _run_rollbacks(job) if job.document is None else _run_experiment(job, job.document, parent)

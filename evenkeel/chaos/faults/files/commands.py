@@ -1,6 +1,7 @@
-"""Reads which namespaces and cluster a command line plainly passes to kubectl, oc or Helm.
+"""Finds the namespaces and the cluster that a command line passes to kubectl, oc or Helm.
 
-This is best effort: it is no shell, and it does not open scripts. What it finds can only add a refusal.
+This is best effort: the module does not implement a full shell, and does not open script files. Its findings are only
+used to refuse an experiment, never to allow one.
 """
 
 from __future__ import annotations
@@ -30,9 +31,11 @@ _OPERATORS = "();|&`\n"
 
 
 def settings(script: str, environment: Mapping[str, str]) -> Iterator[tuple[str, str]]:
-    """Yield `NAMESPACE` with each namespace that `script` changes, and each of `CLUSTER_OPTIONS` with its value.
+    """Yield `(key, value)` pairs that describe what a shell script does to a cluster.
 
-    `FORCE_DELETION` comes with each namespace in which it may remove a pod whose processes still run.
+    The key `NAMESPACE` comes with each namespace that the script changes. The key `FORCE_DELETION` comes with each
+    namespace in which it may remove a pod whose processes still run. A key of `CLUSTER_OPTIONS` comes with the value
+    that the script gives to that setting. `environment` supplies the values of variables.
     """
     variables = dict(environment)
     for command in _commands(script):
@@ -51,7 +54,10 @@ def settings(script: str, environment: Mapping[str, str]) -> Iterator[tuple[str,
 
 
 def _commands(script: str) -> Iterator[list[str]]:
-    """Yield the words of each simple command. A command continues after a substitution, which leaves the word `$`."""
+    """Yield the words of each simple command in a script.
+
+    A command substitution is yielded as a command of its own, and leaves the word `$` in the enclosing command.
+    """
     nested: list[list[str]] = [[]]
     in_backticks = False
     for token in _tokens(script):
@@ -74,6 +80,7 @@ def _commands(script: str) -> Iterator[list[str]]:
 
 
 def _tokens(script: str) -> list[str]:
+    """Split a script into words and shell operators."""
     script = re.sub(r"(?m)^\s*#.*|\\\n|(?<=>)&|&(?=>)", "", script)  # comments, continuations and the & of 2>&1
     lexer = shlex.shlex(script, posix=True, punctuation_chars=_OPERATORS)
     lexer.whitespace, lexer.whitespace_split, lexer.commenters = " \t\r", True, ""
@@ -84,6 +91,7 @@ def _tokens(script: str) -> list[str]:
 
 
 def _client_settings(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield the pairs of `settings` for the arguments of one call of kubectl, oc or Helm."""
     parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
     known = {**CLUSTER_OPTIONS, NAMESPACE: ("-n", "--namespace"), "selector": ("-l", "--selector"), "_": _OTHER_OPTIONS}
     for name, flags in known.items():
@@ -120,13 +128,17 @@ def may_be_zero(grace_period: object) -> bool:
 
 
 def _is_forced(words: Sequence[str], grace_period: str | None) -> bool:
-    """kubectl deletes at once only with --force, for which the grace period is zero unless it is positive."""
+    """Return whether kubectl would delete immediately: it has --force, and no positive --grace-period."""
     has_force = not {"--force", "--force=true"}.isdisjoint(words)
     return has_force and not re.fullmatch(r"[1-9]\d*", grace_period or "")
 
 
 def _abandons_nodes(operands: Sequence[str], grace_period: str | None) -> bool:
-    """Kubernetes force-deletes the pods of a node that is deleted or out of service."""
+    """Return whether a command may force-delete all pods of a node.
+
+    A drain with a grace period of zero does so. Kubernetes also does so when a node is deleted, or is tainted as out of
+    service.
+    """
     match operands:
         case ["drain", *_] | ["adm", "drain", *_]:
             return may_be_zero(grace_period)

@@ -128,7 +128,7 @@ class Custom(Fault):
             self.timing = Timing(verify_timeout_s=PROOF_TIMEOUT_S)
         self.checks = (Ending(self._end),)
         self.persistence = Persistence(self._lasts)
-        if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # those may hit anything
+        if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # such actions may hit anything
             self.control_plane_targets = tuple(self.targets)
         self.disruption = Disruption(
             footprints=self._footprints,
@@ -138,10 +138,13 @@ class Custom(Fault):
 
     def irreversible_actions(self) -> list[str]:
         """Return the names of the activities that only the experiment's own rollbacks can revert."""
-        return list(dict.fromkeys(each.name for each in self._changes if not is_bounded(each)))
+        return list(dict.fromkeys(change.name for change in self._changes if not is_bounded(change)))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the experiment as its own victim. Raises `ClusterError` if it is unsafe, or for another cluster."""
+        """Return a victim that stands for the whole experiment.
+
+        Raises `ClusterError` if the file selects another cluster, or may force-delete a pod unsafely.
+        """
         name, cluster, _ = kubeconfig.entries(context.cluster.kubeconfig, context.cluster.context)
         own = {"KUBERNETES_CONTEXT": name, "KUBERNETES_HOST": cluster["server"]}
         for setting, value in self._connection:
@@ -150,22 +153,26 @@ class Custom(Fault):
                     f"refused: {self._path.name} selects its own cluster, by {setting} or the equivalent option, "
                     f"but this run is for context {name}; remove that setting from the file"
                 )
-        # A secret may name the application's namespace. Any other keeps its placeholder, which a refusal can show.
+        # A namespace may be given as a secret. It is filled in only if it is the application's namespace. Otherwise
+        # the placeholder stays, so that a refusal can show it without revealing the secret.
         self._namespaces = {
-            context.app_namespace if activities.reveal(self._document, each) == context.app_namespace else each
-            for each in self._namespaces
+            context.app_namespace
+            if activities.reveal(self._document, namespace) == context.app_namespace
+            else namespace
+            for namespace in self._namespaces
         }
         for activity in self._changes:
             require_safe_deletion(context.rest, activity)
-        called = ", ".join(dict.fromkeys(each.function or each.name for each in self._changes))
-        cordons = [each for each in self._changes if each.function == "cordon_node" and is_bounded(each)]
-        nodes = sorted({node.name for each in cordons for node in selected_nodes(context.rest, each.arguments)})
+        called = ", ".join(dict.fromkeys(change.function or change.name for change in self._changes))
+        cordons = [change for change in self._changes if change.function == "cordon_node" and is_bounded(change)]
+        nodes = sorted({node.name for cordon in cordons for node in selected_nodes(context.rest, cordon.arguments)})
         return Victim("Experiment", str(self._document["title"]), nodes=tuple(nodes), reason=called or "no actions")
 
     def _footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
         return footprints(context.rest, self._changes)
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        """Return the rollback for the file, with the current replica counts and schedulable nodes to restore."""
         scaled: list[ScaledWorkload] = []
         nodes: set[str] = set()
         for activity in self._changes:
@@ -222,7 +229,7 @@ def roll_back_file(cluster: Cluster, pending: str, scaled: Sequence[Mapping[str,
 
 @rollback_action("restore-replicas-and-schedulability")
 def restore(cluster: Cluster, scaled: Sequence[Mapping[str, Any]], nodes: Sequence[str]) -> None:
-    """Restore the replica counts, and uncordon `nodes`, where they are still as Chaos Toolkit has left them."""
+    """Uncordon `nodes` and restore the replica counts of `scaled`, except where others have changed them since."""
     for node in nodes:
         uncordon(cluster, node, manager=field_managers.PYTHON_CLIENT)
     for workload in msgspec.convert(scaled, list[ScaledWorkload]):
@@ -230,6 +237,7 @@ def restore(cluster: Cluster, scaled: Sequence[Mapping[str, Any]], nodes: Sequen
 
 
 def _scale_back(rest: Rest, workload: ScaledWorkload) -> None:
+    """Restore a workload's replica count, unless the workload is gone or somebody else has scaled it since."""
     current = rest.find(workload.path, dict)
     if current is None or workload.scaled_to not in (None, current["spec"]["replicas"]):
         return

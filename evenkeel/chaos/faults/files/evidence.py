@@ -29,7 +29,7 @@ def read(context: ExperimentContext, method: Iterable[Activity], before: Evidenc
 
 
 def shows_change(before: Evidence, after: Evidence) -> bool:
-    """Return whether something that existed before is gone or has changed. What has only appeared proves nothing."""
+    """Return whether an object in `before` is gone or has changed. An object that is only in `after` is no proof."""
     return any(after.get(key) != value for key, value in before.items())
 
 
@@ -48,6 +48,7 @@ def is_in_place(rest: Rest, method: Iterable[Activity], nodes: Collection[str]) 
 
 
 def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:
+    """Return the state of exactly those pods or nodes that a known action can hit."""
     arguments = activity.arguments
     if activity.function == "uncordon_node":
         return {}
@@ -64,6 +65,10 @@ def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:
 
 
 def _unbounded(context: ExperimentContext, activity: Activity, before: Evidence) -> dict[str, str]:
+    """Return the evidence for an activity whose effect is unknown.
+
+    It covers whether each node is cordoned, and the pods in the namespaces of the application and of the activity.
+    """
     evidence = _cordoned(context.nodes())
     for namespace in sorted({context.app_namespace, *filter(is_namespace_name, activity.namespaces)}):
         for pod in _pods(context, namespace):

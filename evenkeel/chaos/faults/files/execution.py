@@ -33,6 +33,8 @@ Checkpoint = Callable[[], None]
 
 
 class _Child:
+    """The parent's handle on a child process that runs one `Job`."""
+
     def __init__(self, job: Job) -> None:
         self._connection, theirs = Pipe()
         with theirs:
@@ -53,6 +55,7 @@ class _Child:
             self._connection.send(message)
 
     def next_report(self, checkpoint: Checkpoint = lambda: None) -> Report:
+        """Wait for the child's next report. If the child exits without sending one, return a report of that."""
         while self._process.poll() is None and not self._connection.poll(POLL_S):
             checkpoint()
         with suppress(EOFError, OSError):
@@ -136,7 +139,10 @@ def finish_rollbacks(cluster: ClusterAccess, pending_path: Path) -> None:
 
 
 def _abort(pending_path: Path) -> None:
-    """Let a run of this process go straight to its rollbacks, which then have their controls and modules' state."""
+    """Interrupt a run that this process started, and wait while its child process runs the rollbacks.
+
+    That child is the best place for the rollbacks, because it still has the file's controls and its modules' state.
+    """
     if running := _children.pop(pending_path, None):
         running.send(ABORT)
         running.close()

@@ -83,7 +83,7 @@ def require_safe_deletion(rest: Rest, activity: Activity) -> None:
     if activity.function == "terminate_pods" and is_bounded(activity):
         selected = footprint(rest, activity)
         pods = list(filter(selected.includes, read_pods(rest, selected.namespace)))
-        if not activity.force_deletes_in:  # -1 stands for the pod's own
+        if not activity.force_deletes_in:  # a grace period of -1 means the pod's own grace period
             pods = [pod for pod in pods if pod.spec.grace_seconds == 0 and activity.arguments["grace_period"] == -1]
     else:
         namespaces = {name if is_namespace_name(name) else "" for name in activity.force_deletes_in}
@@ -110,6 +110,7 @@ def workload_path(action: str, arguments: Arguments) -> str:
 
 
 def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
+    """Return the footprint of an action of chaostoolkit-kubernetes. Raises `ValueError` if its effect is unknown."""
     if names := variable_names(arguments):
         raise ValueError(f"the value of {', '.join(names)} is known only when it runs")
     if action in ("cordon_node", "uncordon_node"):
@@ -125,6 +126,7 @@ def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
 
 
 def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
+    """Return the pods that `terminate_pods` can choose from, and how many of them it deletes."""
     namespace = str(arguments["ns"])
     pods = rest.items(resource_path("pods", namespace), Pod, {"labelSelector": arguments.get("label_selector") or ""})
     uids = {pod.metadata.uid for pod in pods if re.search(arguments.get("name_pattern") or "", pod.name)}
@@ -137,6 +139,7 @@ def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
 
 
 def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
+    """Return a workload's pods, and how many of them a scaling action or a rollout takes out of service."""
     namespace = str(arguments["ns"])
     path = workload_path(action, arguments)
     workload = rest.get(path, Deployment)  # a StatefulSet has its selector in the same place

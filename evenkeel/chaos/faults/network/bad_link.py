@@ -27,7 +27,7 @@ IMPAIRMENTS: Mapping[str, Netem] = {
     "latency": Netem(delay_ms=100, jitter_ms=20),
     "corruption": Netem(corrupt_percent=2),
 }
-MIN_PACKETS_TO_EVALUATE = 20  # fewer say nothing about a percentage
+MIN_PACKETS_TO_EVALUATE = 20  # fewer packets are too small a sample for a percentage
 
 
 def check_errors_and_latency(record: InjectionRecord) -> list[Check]:
@@ -76,7 +76,7 @@ class BadLink(Fault):
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the busiest worker's link. It has no replicas, because no pod needs to be replaced."""
+        """Return the busiest worker's network link. The victim's `replicas` is 0, because no pod needs to be replaced."""
         worker = node_failures.busiest_worker(context)
         mechanism = context.cluster.describe_impairment(IMPAIRMENTS[target])
         reason = f"{self.targets[target]}, made by {mechanism}; {worker.reason}"

@@ -38,9 +38,9 @@ def vip_poller(context: ExperimentContext) -> Poller:
 
 
 def failover_steps(observation: Observation) -> list[Step]:
-    """Return the required step in which only other load balancers than the victim hold the virtual IP."""
+    """Return the required step in which the virtual IP has moved from the victim to another load balancer."""
     changes = observation.changes_to(VIP_OBSERVATION_KEY)
-    failover = next((c for c in changes if c.new and observation.victim.name not in c.new), None)
+    failover = next((change for change in changes if change.new and observation.victim.name not in change.new), None)
     text = f"{failover.new[-1] if failover else 'another balancer'} holds the virtual IP"
     return [
         Step(
@@ -85,13 +85,10 @@ class BalancerKill(Fault):
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Return the victim's state. The failover is not evidence, because it is what the experiment tests."""
-        balancer = next(b for b in context.cluster.balancers() if b.name == victim.name)
+        balancer = next(listed for listed in context.cluster.balancers() if listed.name == victim.name)
         proxy_state = "runs" if balancer.serves else "dead"
-        return {
-            f"{victim.kind.lower()} {victim.name}": balancer.power
-            if victim.kind == MACHINE_VICTIM_KIND
-            else proxy_state
-        }
+        state = balancer.power if victim.kind == MACHINE_VICTIM_KIND else proxy_state
+        return {f"{victim.kind.lower()} {victim.name}": state}
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         return rollback(start_balancer, f"start {victim.name} again", context.cluster, {"balancer": victim.name})

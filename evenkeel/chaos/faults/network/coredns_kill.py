@@ -18,10 +18,9 @@ def require_all_ready(context: ExperimentContext, victim: Victim) -> list[Refusa
     """Return a refusal if a CoreDNS pod that is not terminating is not Ready."""
     pods = pod_deletion.system_pods(context, SELECTOR)
     not_ready = [pod.name for pod in pods if not pod.ready and not pod.metadata.deletion_timestamp]
-    return [
-        Refusal(f"Pod {name}", "not Ready", "DNS is already degraded: retry when the pod is Ready")
-        for name in not_ready[:1]
-    ]
+    if not not_ready:
+        return []
+    return [Refusal(f"Pod {not_ready[0]}", "not Ready", "DNS is already degraded: retry when the pod is Ready")]
 
 
 class CorednsKill(Fault):

@@ -19,6 +19,7 @@ REFUSAL_S = 1.0
 
 
 def _reset(context: ExperimentContext, victim: Victim) -> Check:
+    """Reset the callers' connections to their dependencies, and refuse new connections for at least `REFUSAL_S`."""
     edge_filters.reset_connections(context, victim)
     time.sleep(REFUSAL_S)
     return checked("connections-reset", True, f"the connections of {victim} were reset")

@@ -1,4 +1,4 @@
-"""F-54: a packet filter in a caller's pods loses the responses of one dependency, which has got the requests."""
+"""F-54: a packet filter in a caller's pods drops the responses of a dependency, which still receives the requests."""
 
 from __future__ import annotations
 

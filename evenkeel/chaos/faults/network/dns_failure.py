@@ -36,7 +36,7 @@ def _running_pods(context: ExperimentContext) -> list[Pod]:
 
 @dataclass
 class _NewPods:
-    """The `EscapeWatch` of the fault, because a new pod has no filter."""
+    """The fault's `EscapeWatch`. It reports a pod that started after the injection, and so has no filter."""
 
     context: ExperimentContext
     victim: Victim

@@ -1,6 +1,7 @@
-"""Finds traffic that has escaped the filters of a fault on edges, which cover the pods and addresses of its start.
+"""Finds traffic that has bypassed the packet filters of a fault on edges.
 
-Adding a filter later would not make up for that: a new pod may have used its dependency before it gets one.
+The filters cover only the pods and addresses that existed when the fault began. Adding a filter to a new pod would not
+help, because the pod may already have used its dependency by then.
 """
 
 from __future__ import annotations
@@ -54,6 +55,10 @@ class EdgeEscapes:
         return next(filter(None, (self._missed_address(edge, states) for edge in self._victim.edges)), "")
 
     def _missed_address(self, edge: ResolvedEdge, states: Mapping[str, PodState]) -> str:
+        """Return a message if the edge's caller got a response from an unfiltered address of the dependency.
+
+        Return an empty string otherwise.
+        """
         peers = {peer for pod in edge.pods if pod.uid in states for peer in states[pod.uid].responders}
         peers = peers.difference(*(other.destinations for other in self._victim.edges if other.caller == edge.caller))
         if isinstance(edge.dependency, ServiceName):
@@ -70,15 +75,21 @@ class EdgeEscapes:
         return ""
 
     def _possible_aliases(self, edge: ResolvedEdge, dependency: Address, peers: Set[Destination]) -> set[str]:
-        """Resolving the name again would rule none out: the caller may have an older answer, or another resolver."""
+        """Return the addresses among `peers` that may be further addresses of an external dependency.
+
+        These are the peers on the dependency's port that are neither Services nor pods of the cluster. Resolving the
+        dependency's name again would not rule any out, because the caller may have an older answer or another resolver.
+        """
         if edge_resolution.is_ip_address(dependency.host) and not edge.observed_with:
             return set()
         addresses = {peer.address for peer in peers if peer.port == dependency.port}
         rest = self._context.rest
-        with suppress(RestError):  # the doubt remains
-            for service in rest.items("/api/v1/services", Service) if addresses else ():
-                addresses.difference_update(service.addresses)
-            for pod in rest.items("/api/v1/pods", Pod) if addresses else ():
-                if not pod.spec.host_network:
-                    addresses.discard(pod.status.pod_ip)
+        with suppress(RestError):  # if a list can't be read, the remaining addresses stay suspect
+            if addresses:
+                for service in rest.items("/api/v1/services", Service):
+                    addresses.difference_update(service.addresses)
+            if addresses:
+                for pod in rest.items("/api/v1/pods", Pod):
+                    if not pod.spec.host_network:
+                        addresses.discard(pod.status.pod_ip)
         return addresses

@@ -1,4 +1,9 @@
-"""What the faults on edges share: their victim, their packet filters in the callers' pods, and the rollback."""
+"""The shared parts of faults on edges: victim selection, packet filters, evidence and the rollback.
+
+An edge is the traffic from one workload (the caller) to a Service or an address (the dependency). The filters are
+installed in the caller's pods, so other clients can still use the dependency. Each filter counts the packets that it
+hits, which shows whether the caller used the dependency during the fault.
+"""
 
 from __future__ import annotations
 
@@ -31,17 +36,20 @@ FILTERED_PODS = "pods with a filter"
 
 
 def why_not_applicable(context: ExperimentContext) -> str:
-    """Return a reason if no edge was named."""
+    """Return why the fault does not apply if no edge was named, or else an empty string."""
     return "" if context.edges else f"no edge was named: give --edge {EDGE_FORMAT}"
 
 
 def caller_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
-    """Return all pods of the callers: if a dependency is hard, they all fail."""
+    """Return one footprint for each namespace with all pods of its callers.
+
+    All of these pods fail if the caller can't work without its dependency.
+    """
     return [Footprint(uids=victim.uids, namespace=namespace) for namespace in caller_namespaces(victim)]
 
 
 def caller_namespaces(victim: Victim) -> list[str]:
-    """Return the namespaces of the callers. Nothing is changed in those of the dependencies."""
+    """Return the namespaces of the callers. The fault changes nothing in the namespaces of the dependencies."""
     return sorted({edge.caller.namespace for edge in victim.edges})
 
 
@@ -59,7 +67,11 @@ def read_states(context: ExperimentContext, victim: Victim) -> dict[str, PodStat
 
 
 def why_no_effect(victim: Victim, after: Evidence, is_judged_whole: bool) -> str:
-    """Return a reason unless each dependency was hit. Where each edge gets an outcome of its own, one is enough."""
+    """Return a message that names the edges on which the filters hit no packet, or an empty string.
+
+    If `is_judged_whole` is true, a test's assertions judge the fault as a whole, so every dependency must have been
+    hit. Otherwise each edge gets its own outcome, and a hit on any one edge is enough.
+    """
     hit = {_call_of(edge) for edge in victim.edges if after[evidence_name(edge)]}
     missed = [str(edge) for edge in victim.edges if _call_of(edge) not in hit]
     if not missed or (hit and not is_judged_whole):
@@ -71,7 +83,10 @@ def why_no_effect(victim: Victim, after: Evidence, is_judged_whole: bool) -> str
 
 
 def _call_of(edge: ResolvedEdge) -> tuple[object, object]:
-    """IP addresses with the same port count as one dependency, since a caller may use only one address of a name."""
+    """Return a `(caller, dependency)` key that is equal for edges that count as the same dependency.
+
+    IP addresses with the same port count as one dependency, because a caller may use only one address of a host name.
+    """
     if isinstance(edge.dependency, Address) and edge_resolution.is_ip_address(edge.dependency.host):
         return edge.caller, edge.dependency.port
     return edge.caller, edge.dependency
@@ -92,8 +107,8 @@ REQUIREMENTS = Requirements(
 DISRUPTION = Disruption(
     footprints=caller_footprints, namespaces=caller_namespaces, stopped_probes={"app", LONG_TIMEOUT}, only_pods=True
 )
-# The requests of the first two seconds have their whole long timeout within the fault. A client that doubles its
-# back-off during the 15 s of a block tries again within 30 s.
+# With 12 s of observation, a request that is sent in the first two seconds can reach its long timeout while the fault
+# is still in place. A client that keeps doubling its back-off while it is blocked for 15 s tries again within 30 s.
 TIMING = Timing(observe_s=(12, 13), healthy_within_s=30, verify_timeout_s=12)
 
 
@@ -115,8 +130,10 @@ def select(context: ExperimentContext, impairment: Impairment) -> Victim:
 
 
 def require_tools(context: ExperimentContext, nodes: Sequence[str]) -> None:
-    """Raise `NoVictimError` if a node lacks a program that filters in pods need."""
-    for node in () if context.cluster.dry_run else nodes:
+    """Raise `NoVictimError` if a node lacks a program that the packet filters need. A dry run checks nothing."""
+    if context.cluster.dry_run:
+        return
+    for node in nodes:
         if missing := shell(context.cluster, node, pod_filter.MISSING_TOOLS_SCRIPT).split():
             packages = ", ".join(pod_filter.TOOLS[tool] for tool in missing)
             raise NoVictimError(
@@ -136,7 +153,7 @@ def inject(context: ExperimentContext, victim: Victim, script: Callable[[Mapping
 
 
 def reset_connections(context: ExperimentContext, victim: Victim) -> None:
-    """Refuse instead of dropping, and reset the established connections. Raises `ClusterError`."""
+    """Make the filters reject packets instead of dropping them, and reset open connections. Raises `ClusterError`."""
     for node, pods in _groups_by_node(victim).items():
         shell(context.cluster, node, pod_filter.reset_script(pods, victim.tag))
 
@@ -161,13 +178,15 @@ def evidence_name(edge: ResolvedEdge) -> str:
 def removal(context: ExperimentContext, victim: Victim) -> Rollback:
     """Return the rollback that removes the filters."""
     pods = {node: list(groups) for node, groups in _groups_by_node(victim).items()}
-    text = f"remove the packet filters from the pods of {', '.join(sorted({str(e.caller) for e in victim.edges}))}"
+    text = (
+        f"remove the packet filters from the pods of {', '.join(sorted({str(edge.caller) for edge in victim.edges}))}"
+    )
     return rollback(remove_filters, text, context.cluster, {"pods": pods, "tag": victim.tag})
 
 
 @rollback_action("remove-edge-filters")
 def remove_filters(cluster: Cluster, pods: Mapping[str, Sequence[str]], tag: str = "") -> None:
-    """Remove the filters from the pods with these UIDs, by node. A node that fails does not hold up the others."""
+    """Remove the filters from pods. `pods` has the pods' UIDs by node. Every node is tried, even if one fails."""
     with ExitStack() as stack:
         for node, uids in pods.items():
             stack.callback(cluster.restore_node, node, TIMER_NAME + tag, pod_filter.rollback_script(uids, tag))

@@ -33,7 +33,9 @@ def resolve(context: ExperimentContext, edge: NamedEdge, impairment: Impairment)
     else:
         addresses = _host_addresses(context, edge.dependency, pods[0].node)
         addresses |= {alias.host for alias in edge.observed_with}
-        destinations = {Destination(each, edge.dependency.port, name) for each in addresses for name in PROTOCOLS}
+        destinations = {
+            Destination(address, edge.dependency.port, protocol) for address in addresses for protocol in PROTOCOLS
+        }
     digest = workload_digest(application.workload(context.rest, edge.caller).spec.template.spec)
     return ResolvedEdge(
         edge.caller, edge.dependency, impairment, pods, tuple(sorted(destinations)), digest, edge.observed_with
@@ -41,7 +43,7 @@ def resolve(context: ExperimentContext, edge: NamedEdge, impairment: Impairment)
 
 
 def caller_pods(context: ExperimentContext, caller: application.Application) -> tuple[CallerPod, ...]:
-    """Return the caller's pods that have an address, at least one.
+    """Return the caller's pods that have an IP address. The result is never empty.
 
     Raises:
         NoVictimError: There is none, or they use the network of their nodes.
@@ -81,9 +83,13 @@ def service_destinations(context: ExperimentContext, name: ServiceName) -> set[D
     node_addresses = [address for node in nodes for address in node.addresses]
     sockets += [(address, port.node_port, port.protocol) for address in node_addresses for port in ports]
     path = resource_path("discovery.k8s.io/v1/endpointslices", name.namespace)
-    for each in context.rest.items(path, EndpointSlice, {"labelSelector": f"{SERVICE_NAME_LABEL}={name.name}"}):
-        addresses = [address for endpoint in each.endpoints or () for address in endpoint.addresses or ()]
-        sockets += [(address, port.port or 0, port.protocol) for address in addresses for port in each.ports or ()]
+    for endpoint_slice in context.rest.items(
+        path, EndpointSlice, {"labelSelector": f"{SERVICE_NAME_LABEL}={name.name}"}
+    ):
+        addresses = [address for endpoint in endpoint_slice.endpoints or () for address in endpoint.addresses or ()]
+        sockets += [
+            (address, port.port or 0, port.protocol) for address in addresses for port in endpoint_slice.ports or ()
+        ]
     destinations = {
         Destination(address, port, protocol.lower())
         for address, port, protocol in sockets
@@ -98,7 +104,9 @@ def _balancer_addresses(context: ExperimentContext, service: Service) -> list[st
     if service.spec.type != "LoadBalancer":
         return []
     content = context.rest.get(resource_path("services", service.namespace, service.name), dict)
-    return [unstructured.text(each, "ip") for each in unstructured.mappings(content, "status.loadBalancer.ingress")]
+    return [
+        unstructured.text(ingress, "ip") for ingress in unstructured.mappings(content, "status.loadBalancer.ingress")
+    ]
 
 
 def is_ip_address(host: str) -> bool:
@@ -109,7 +117,11 @@ def is_ip_address(host: str) -> bool:
 
 
 def _host_addresses(context: ExperimentContext, dependency: Address, node: str) -> set[str]:
-    """Resolve a name on the caller's node, to whose resolver cluster DNS forwards. A dry run enters no node."""
+    """Return the IP addresses of an external dependency. Raises `NoVictimError` if its name can't be resolved.
+
+    The name is resolved on the caller's node, because cluster DNS forwards external names to the node's resolver. A dry
+    run runs no command on a node, so it returns no address for a name.
+    """
     if is_ip_address(dependency.host):
         return {dependency.host}
     if context.cluster.dry_run:

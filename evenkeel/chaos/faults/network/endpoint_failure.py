@@ -41,11 +41,14 @@ NFT_ACTIONS: Mapping[str, str] = {
 FAILURE_DURATION_S = 15.0
 RESPONDING_PODS_OBSERVATION_KEY = "answering"  # the name and the subject of the poller
 REQUESTS_PER_POLL = 4
-MIN_REQUESTS_TO_EVALUATE = 20  # fewer say nothing about a percentage
+MIN_REQUESTS_TO_EVALUATE = 20  # fewer requests are too small a sample for a percentage
 
 
 def why_not_applicable(context: ExperimentContext) -> str:
-    """Return a reason if the application has no external address, and so nothing that could detect outliers."""
+    """Return why the fault does not apply if the application has no external address, or else an empty string.
+
+    Without a load balancer, gateway or mesh in front of the application, nothing could detect the failing pod.
+    """
     if context.external_url:
         return ""
     return (
@@ -69,7 +72,11 @@ def readmission_steps(observation: Observation) -> list[Step]:
     """
     pod = observation.victim.name
     failure_end = observation.injected + FAILURE_DURATION_S
-    polls = [(c.at, c.new) for c in observation.changes if c.subject == RESPONDING_PODS_OBSERVATION_KEY and c.new]
+    polls = [
+        (change.at, change.new)
+        for change in observation.changes
+        if change.subject == RESPONDING_PODS_OBSERVATION_KEY and change.new
+    ]
     identifiable = any(pod in names for at, names in polls if at <= observation.injected)
     readmitted = next((at for at, names in polls if at > failure_end and pod in names), None)
     return [

@@ -66,8 +66,12 @@ class PodCutOff(Fault):
             pod_deletion.delete_pods(context, victim)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Send packets in both directions between the pod and its node, and return what became of them."""
-        if victim.target == DELETED_TARGET:  # `inject` deletes it only once its filter is in place
+        """Send packets in both directions between the pod and its node, and return how many the filter has dropped.
+
+        The evidence also says whether a connection from the node timed out. For the target `deleted`, it is the pod's
+        UID instead.
+        """
+        if victim.target == DELETED_TARGET:  # `inject` deletes the pod only after its filter is in place
             return pod_deletion.pod_uids(context, victim)
         pod_ip, node_ip = victim.addresses
         script = f"""\

@@ -108,7 +108,7 @@ class ClockSkew(Fault):
         keys = before.keys() & after.keys()
         return bool(keys) and all(
             abs(before[key]) <= OFFSET_TOLERANCE_S
-            and any(abs(after[key] - s) <= OFFSET_TOLERANCE_S for _, s in SKEW_BY_TARGET.values())
+            and any(abs(after[key] - skew_s) <= OFFSET_TOLERANCE_S for _, skew_s in SKEW_BY_TARGET.values())
             for key in keys
         )
 

@@ -134,7 +134,11 @@ def cordon(rest: Rest, node: str) -> None:
 
 @rollback_action("uncordon-node")
 def uncordon(cluster: Cluster, node: str, provider_id: str = "", manager: str = field_managers.EVENKEEL) -> None:
-    """Uncordon the node, unless it is gone, is no longer `provider_id`, or was cordoned by another field manager."""
+    """Uncordon a node that the field manager `manager` has cordoned.
+
+    Nothing is changed if the node is gone, if another field manager has cordoned it, or if `provider_id` is given and
+    the node now has a different one.
+    """
     rest = Rest.for_cluster(cluster)
 
     def compare_and_swap() -> None:

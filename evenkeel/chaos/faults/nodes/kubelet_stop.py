@@ -29,7 +29,7 @@ KUBELET_TIMEOUT_S = 10.0
 def pods_replaced(observation: Observation) -> bool:
     """Return whether the application's pods on the victim's node have Ready replacements.
 
-    A named node may run none of them, and must then be NotReady.
+    A test may name a node that runs no pod of the application. In that case, return whether the node became NotReady.
     """
     if observation.victim.spares_application:
         return node_failures.all_nodes_became_not_ready(observation)
@@ -64,7 +64,10 @@ class KubeletStop(Fault):
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return a service of the chosen node. It has no replicas, because running pods need no replacement."""
+        """Return the kubelet or the container runtime of the chosen node.
+
+        The victim's `replicas` is 0, because its pods keep running and so need no replacement.
+        """
         worker = node_failures.chosen_node(context)
         return Victim(
             "Service",
@@ -89,7 +92,10 @@ class KubeletStop(Fault):
 
 
 def _lease_state(context: ExperimentContext, node: str) -> str:
-    """Read the node's Lease twice, half its duration apart. A running kubelet renews it after a quarter."""
+    """Return a text that says whether the kubelet still renews its node's Lease.
+
+    The Lease is read twice, half of its duration apart. A running kubelet renews it after a quarter of its duration.
+    """
     try:
         before = context.lease(node, NODE_LEASE_NAMESPACE)
         time.sleep((before.spec.lease_duration_seconds or 40) / 2)

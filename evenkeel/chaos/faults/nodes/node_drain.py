@@ -33,7 +33,7 @@ _REFUSED = "evictions that a budget refused"
 def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return a refusal for each budget that allows no eviction now, and for each pod without a controller.
 
-    A blocked drain needs such a budget instead.
+    For the target `blocked`, the rule for budgets is reversed: the drain is refused unless a budget would block it.
     """
     pods = evictable(context.rest, victim.node)
     refusals = app_pods.exhausted_budgets(context, pods)
@@ -41,7 +41,7 @@ def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusa
         observed = "no PodDisruptionBudget would block its drain"
         refusals = [] if refusals else [Refusal(f"Node {victim.node}", observed, "see `kubectl get pdb -A`")]
     advice = "an eviction would delete it permanently: move it or delete it by hand"
-    # Probe pods and the relay hold nothing, and a plan moves them before its drain.
+    # Evenkeel's own probe pods and relay are exempt: they hold no data, and a plan moves them before its drain.
     unmanaged = [pod for pod in pods if pod.controller is None and placements.RUN_ID_LABEL not in pod.labels]
     return [
         *refusals,
@@ -60,7 +60,10 @@ def eviction_footprints(context: ExperimentContext, victim: Victim) -> list[Foot
 
 
 def retry_evictions(context: ExperimentContext, victim: Victim) -> Evidence:
-    """Request each eviction once, and return the pods that a budget held. An overloaded API server sends 429 too."""
+    """Request each eviction once, and return evidence that names the pods whose eviction a budget refused.
+
+    The budgets are read to confirm each refusal, because an overloaded API server also responds with status 429.
+    """
     held = [pod for pod in evict_once(context.rest, victim.node) if app_pods.exhausted_budgets(context, [pod])]
     return {_REFUSED: ", ".join(f"{pod.namespace}/{pod.name}" for pod in held)}
 
@@ -74,7 +77,10 @@ def blocked_drain_poller(context: ExperimentContext) -> Poller | None:
 
 
 def node_emptied_steps(observation: Observation) -> list[Step]:
-    """Return the step in which the last pod leaves the node. Only a blocked drain has not waited for that already."""
+    """Return the step in which the last pod leaves the node.
+
+    The step is required only for a blocked drain. In a normal drain, `inject` has already waited for an empty node.
+    """
     node = observation.victim.node
     if observation.victim.target == BLOCKED_TARGET:
         at = observation.first_time(f"evictable/{node}", lambda count: count == 0)

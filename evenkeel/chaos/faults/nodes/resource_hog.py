@@ -55,7 +55,10 @@ def provide_images(context: ExperimentContext, victim: Victim) -> None:
 
 
 def hog_steps(observation: Observation) -> list[Step]:
-    """Return the hog's states and the disruptions of its neighbours. A memory or disk hog must be terminated."""
+    """Return a step for each state of the hog, for its termination, and for each disruption of a neighbour.
+
+    The termination is required only for a memory or disk hog.
+    """
     states = _hog_states(observation)
     victim = observation.victim
     terminated = next((at for at, state in states if state.startswith(TERMINATED_STATES)), None)
@@ -92,7 +95,11 @@ def check_cannot_start(observation: Observation) -> Check:
 
 
 def is_exhausting(context: ExperimentContext, victim: Victim) -> bool:
-    """Return whether a CPU hog still runs, or no pod can start for lack of inodes. The other hogs are meant to end."""
+    """Return whether the fault is still in place.
+
+    A CPU hog must still run. With the target `inodes`, the helper pod must still be unable to start. The memory and
+    disk hogs are meant to be terminated, so the result is always True for them.
+    """
     running = helper_pods.pod_state(context.pod(NAMESPACE, victim.tag)) == "Running"
     return {CPU_TARGET: running, INODES_TARGET: not running}.get(victim.target, True)
 

@@ -21,9 +21,10 @@ from evenkeel.model.simulation.registry import CUSTOM_WORKLOADS
 
 
 def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lambda pod: pod.name) -> list[Pod]:
-    """Return the application's Ready pods, by default in order of name. A Service that names it narrows them.
+    """Return the application's Ready pods, by default in order of name.
 
-    The pod at which the fault is aimed comes first.
+    If the application is a custom resource that was named by its Service, only the pods behind that Service are
+    returned. Pods that another fault has hit are left out. If the fault is aimed at a named pod, that pod comes first.
 
     Raises:
         ClusterError: No pod is Ready, or the named pod is not one of them.
@@ -58,7 +59,7 @@ def labelled_victim(context: ExperimentContext, labels: str, target: str) -> Vic
 
 
 def leaders_first(context: ExperimentContext) -> list[Pod]:
-    """Return `ready_pods`, beginning with those that hold a Lease, because the loss of a standby shows nothing.
+    """Return `ready_pods`, with the pods that hold a Lease first, because losing a standby would test nothing.
 
     Without access to the Leases of their namespace, the order is by name. Raises `ClusterError`.
     """
@@ -73,10 +74,14 @@ def leaders_first(context: ExperimentContext) -> list[Pod]:
 
 
 def require_allowed_disruption(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal for each PodDisruptionBudget that does not allow the loss of the victim's pods."""
+    """Return a refusal for each PodDisruptionBudget that does not allow the loss of the victim's pods.
+
+    Pods that another fault has hit count as lost too, even if they still look Ready. An application that loses all of
+    its Ready pods is not checked here: that needs the user's consent to an outage, which overrides a budget.
+    """
     lost: list[Pod] = []
-    for each in targeted(context):  # one budget may select the pods of several
-        pods = each.app_pods()
+    for app_context in targeted(context):  # one budget may select the pods of several applications
+        pods = app_context.app_pods()
         unnoticed = [pod for pod in pods if pod.ready and context.is_lost_to_others(pod)]
         if not includes_all_ready_pods(victim, [pod for pod in pods if pod not in unnoticed]):
             lost += [pod for pod in pods if pod.metadata.uid in victim.uids or pod in unnoticed]
@@ -84,9 +89,10 @@ def require_allowed_disruption(context: ExperimentContext, victim: Victim) -> li
 
 
 def binding_budgets(rest: Rest, namespace: str) -> list[PodDisruptionBudget]:
-    """Return the PodDisruptionBudgets of a namespace, except those that only hold an eviction until a switchover.
+    """Return the PodDisruptionBudgets of a namespace that a fault must respect. Raises `RestError`.
 
-    Such a budget never allows a disruption, and does not keep the primary's Service up. Raises `RestError`.
+    An operator's budget for its primary is left out if another member can take over. Such a budget never allows a
+    disruption. It only delays an eviction until the operator has switched over, and does not keep the Service up.
     """
     return [budget for budget in read_budgets(rest, namespace) if not _awaits_switchover(rest, budget)]
 
@@ -106,7 +112,10 @@ def _awaits_switchover(rest: Rest, budget: PodDisruptionBudget) -> bool:
 
 
 def includes_all_ready_pods(victim: Victim, pods: Sequence[Pod]) -> bool:
-    """Return whether `victim` includes every Ready one of `pods`. That needs consent, which overrides a budget."""
+    """Return whether `victim` includes every Ready pod among `pods`.
+
+    Such a fault needs the user's consent to an outage, and that consent overrides a PodDisruptionBudget.
+    """
     return all(pod.metadata.uid in victim.uids for pod in pods if pod.ready)
 
 

@@ -84,7 +84,11 @@ def read_states(context: ExperimentContext) -> dict[str, ScalingState]:
     workloads = context.rest.items(DEPLOYMENTS_PATH, Deployment, selector, timeout_s=POLL_TIMEOUT_S)
     scalers = context.rest.items(AUTOSCALERS_PATH, HorizontalPodAutoscaler, selector, timeout_s=POLL_TIMEOUT_S)
     active = {scaler.name: _scaling_active(scaler) for scaler in scalers}
-    return {_subject(w.name): ScalingState(w.spec.replicas or 0, active[w.name]) for w in workloads if w.name in active}
+    return {
+        _subject(workload.name): ScalingState(workload.spec.replicas or 0, active[workload.name])
+        for workload in workloads
+        if workload.name in active
+    }
 
 
 def scaling_poller(context: ExperimentContext) -> Poller:

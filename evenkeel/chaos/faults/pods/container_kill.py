@@ -31,7 +31,10 @@ done
 
 
 def default_container(pod: Pod) -> str:
-    """Return the name of the container that kubectl uses. The statuses don't show it: they are sorted by name."""
+    """Return the name of the container that kubectl uses by default: the annotated one, or else the first.
+
+    The order is taken from the pod's spec, because the container statuses are sorted by name.
+    """
     names = [container.name for container in pod.spec.containers or ()]
     annotated = (pod.metadata.annotations or {}).get("kubectl.kubernetes.io/default-container", "")
     return annotated if annotated in names else names[0]

@@ -34,7 +34,11 @@ class ControllerRevision(Object):
 def tagged(rest: Rest, namespace: str, tag: str) -> list[ControllerRevision]:
     """Return the ControllerRevisions of the test revision with this tag. Raises `RestError`."""
     listed = rest.items(resource_path(_COLLECTION, namespace), ControllerRevision)
-    return [each for each in listed if (each.data.spec.template.metadata.annotations or {}).get(TAG_ANNOTATION) == tag]
+    return [
+        revision
+        for revision in listed
+        if (revision.data.spec.template.metadata.annotations or {}).get(TAG_ANNOTATION) == tag
+    ]
 
 
 def remove(rest: Rest, app: Application, tag: str) -> None:
@@ -45,7 +49,10 @@ def remove(rest: Rest, app: Application, tag: str) -> None:
 
 
 def delete(rest: Rest, namespace: str, name: str, uid: str) -> None:
-    """Delete a ControllerRevision, or warn that it stays: the role `edit` may only read them. Raises `RestError`."""
+    """Delete a ControllerRevision. Raises `RestError`.
+
+    If the deletion is forbidden, only log a warning, because the built-in role `edit` may only read these objects.
+    """
     try:
         rest.delete_by_uid(resource_path(_COLLECTION, namespace, name), uid)
     except RestError as error:
@@ -65,7 +72,9 @@ def replace_pods(rest: Rest, app: Application, tag: str) -> None:
 
 
 def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod], bool]) -> None:
-    """Wait until no pod has a reverted template. A StatefulSet waits for an unready one, so that is deleted.
+    """Wait until no pod is left for which `is_reverted` is true, which means that it has the reverted template.
+
+    An unready pod of a StatefulSet is deleted here, because the controller would wait for that pod forever.
 
     Raises:
         RollbackError: No pod was replaced for `rollback_progress.POD_TIMEOUT_S`.

@@ -134,4 +134,11 @@ def _wait_for_removal(context: ExperimentContext, service: str, pod: str) -> Non
 
 
 def _ready_transition_time(pod: Pod) -> str:
-    return next((c.last_transition_time or "" for c in pod.status.conditions or () if c.type == "Ready"), "")
+    return next(
+        (
+            condition.last_transition_time or ""
+            for condition in pod.status.conditions or ()
+            if condition.type == "Ready"
+        ),
+        "",
+    )

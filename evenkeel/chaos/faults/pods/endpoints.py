@@ -30,7 +30,7 @@ SERVICE_OBSERVATION_KEY = "own-service"
 SERVICE_NAME = "endpoints"  # a fixed name is enough, because only one experiment runs at a time
 CREATE_TIMEOUT_S = 60.0
 PROXY_SYNC_LIMIT_S = 1.5  # kube-proxy's default minSyncPeriod is one second
-REQUESTS_PER_POLL = 6  # one of three pods gets none of them in one poll out of eleven
+REQUESTS_PER_POLL = 6  # with three pods, a given pod gets no request in about one poll out of eleven
 SERVICES_PATH = resource_path("services", NAMESPACE)
 REPLICA_SETS_PATH = resource_path("apps/v1/replicasets", NAMESPACE)
 PERMISSIONS = (
@@ -83,7 +83,10 @@ def create_service(context: ExperimentContext) -> None:
             if len(helper_pods.ready_endpoints(context.rest, SERVICE_NAME)) >= REPLICAS:
                 return
             open_new_readiness_gates(context)
-            status = ", ".join(f"{p.name} {helper_pods.pod_state(p)}" for p in service_pods(context)) or status
+            status = (
+                ", ".join(f"{member.name} {helper_pods.pod_state(member)}" for member in service_pods(context))
+                or status
+            )
         except RestError as error:  # one slow response is retried
             status = str(error)
     raise ClusterError(
@@ -181,7 +184,7 @@ def check_endpoint_count(polls: Sequence[tuple[float, ServicePoll]]) -> Check:
 
     Polls after the last one with all endpoints are ignored, because they show the deletion of the Service.
     """
-    if not polls[1:]:
+    if len(polls) < 2:
         return checked("endpoints", None, "the Service's endpoints were not seen after the injection")
     counts = [len(poll.ready_endpoints) for _, poll in polls[1:]]
     last = max((index for index, count in enumerate(counts) if count == REPLICAS), default=len(counts) - 1)

@@ -53,7 +53,7 @@ def create_autoscaled_workload(context: ExperimentContext, victim: Victim) -> No
 
 
 def dry_run(context: ExperimentContext, victim: Victim) -> None:
-    """Raise `RestError` if the cluster would reject the pods of that workload."""
+    """Raise `RestError` if the cluster would reject the pods of the autoscaled test workload."""
     if victim.target == METRICS_SERVER_TARGET:
         helper_pods.dry_run(context.rest, autoscaled.busy_spec())
 

@@ -21,13 +21,19 @@ KILL_TARGET = "kill"
 
 
 def other_pods_poller(context: ExperimentContext) -> Poller | None:
-    """Return a poller for the targeted applications after the first, which every experiment polls."""
-    selectors = [(each, each.workload().spec.selector) for each in targeted(context)[1:]]
+    """Return a poller for the pods of all targeted applications except the first, or None if there are no others.
+
+    Every experiment already polls the first application.
+    """
+    selectors = [(app_context, app_context.workload().spec.selector) for app_context in targeted(context)[1:]]
     if not selectors:
         return None
     return Poller(
         "other-pods",
-        lambda: {f"pods/{each.app_name}": pod_states(each.app_pods(selector)) for each, selector in selectors},
+        lambda: {
+            f"pods/{app_context.app_name}": pod_states(app_context.app_pods(selector))
+            for app_context, selector in selectors
+        },
     )
 
 
@@ -35,9 +41,9 @@ def replacement_steps(observation: Observation) -> list[Step]:
     """Return the steps in which each targeted application replaces its pod."""
     contexts = targeted(observation.context)
     return [
-        replace(step, subject=each.app_name) if len(contexts) > 1 else step
-        for each in contexts
-        for step in replacements.replacement_steps(replace(observation, context=each))
+        replace(step, subject=app_context.app_name) if len(contexts) > 1 else step
+        for app_context in contexts
+        for step in replacements.replacement_steps(replace(observation, context=app_context))
     ]
 
 
@@ -65,7 +71,7 @@ class PodKill(Fault):
     def select(self, context: ExperimentContext, target: str) -> Victim:
         if isinstance(context.on, LabelledPods):
             return app_pods.labelled_victim(context, context.on.labels, target)
-        ready, *others = [app_pods.leaders_first(each) for each in targeted(context)]
+        ready, *others = [app_pods.leaders_first(app_context) for app_context in targeted(context)]
         manner = "abruptly" if target == KILL_TARGET else "gracefully"
         share = "each workload" if others else f"{len(ready)} Ready"
         chosen = [pods[0] for pods in (ready, *others)]

@@ -16,7 +16,7 @@ from evenkeel.kube.clusters.nodes import freezing, pod_filter
 
 
 def is_frozen(context: ExperimentContext, victim: Victim) -> bool:
-    """Return whether none of the frozen processes runs again. The kubelet may have killed them."""
+    """Return whether none of the frozen processes runs again. A process that the kubelet has killed does not run."""
     states = _process_states(context, victim)
     return bool(states) and not states["running"]
 

@@ -54,7 +54,10 @@ def _containers(victim: Victim) -> tuple[HitContainer, ...]:
 
 
 def _choose(context: ExperimentContext, container: HitContainer) -> tuple[Process, Process]:
-    """Return the main process and the one to kill. Raises `NoVictimError` if there is none, and `ClusterError`."""
+    """Return the container's main process and the process to kill.
+
+    Raises `NoVictimError` if the main process has no descendant, and `ClusterError` if the node can't be queried.
+    """
     processes = container.processes(context)
     if (largest := signals.largest_descendant(processes)) is None:
         raise NoVictimError(f"the main process in {container} has no child process; use container-kill")
@@ -62,6 +65,7 @@ def _choose(context: ExperimentContext, container: HitContainer) -> tuple[Proces
 
 
 def _kill(context: ExperimentContext, container: HitContainer) -> None:
+    """Send SIGKILL to the container's largest child process. If that process has just ended, choose again."""
     for _ in range(MAX_ATTEMPTS):
         main, largest = _choose(context, container)
         result = context.cluster.exec(container.pod.node, ["sh", "-c", signals.send_script(largest, Signal.KILL)])
@@ -78,13 +82,16 @@ def _state(context: ExperimentContext, container: HitContainer) -> str:
 
 
 def _steps(observation: Observation) -> list[Step]:
-    """A container need not restart, and the kubelet's back-off may delay it."""
+    """Return the pods' restart steps, all of them optional and without a time limit.
+
+    A container need not restart when a child process dies. If it does, the kubelet's back-off may delay the restart.
+    """
     return [replace(step, poller="", timed=False) for step in restarts.app_pod_steps(observation)]
 
 
 def _have_settled(observation: Observation) -> bool:
     containers = _containers(observation.victim)
-    return all(run_concurrently(lambda each: each.has_settled(observation, Signal.KILL), containers).values())
+    return all(run_concurrently(lambda container: container.has_settled(observation, Signal.KILL), containers).values())
 
 
 class ProcessKill(Fault):
@@ -112,10 +119,10 @@ class ProcessKill(Fault):
             NoVictimError: No pod is Ready, or a main process has no descendant.
             ClusterError: The API server or a node did not respond.
         """
-        pods = [_chosen_pod(each) for each in targeted(context)]
+        pods = [_chosen_pod(app_context) for app_context in targeted(context)]
         containers = () if context.cluster.dry_run else tuple(map(_container_of, pods))
         run_concurrently(partial(_choose, context), containers)
-        reason = "one of each workload" if pods[1:] else f"container {default_container(pods[0])}"
+        reason = "one of each workload" if len(pods) > 1 else f"container {default_container(pods[0])}"
         return _Pods.from_pods(*pods, reason=reason, containers=containers)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

@@ -98,7 +98,11 @@ class HitContainer:
         return PENDING if signal.is_in(process.pending) else RUNNING
 
     def has_settled(self, observation: Observation, signal: Signal) -> bool:
-        """Return whether the pod is Ready after its reaction. A replacement is left to the wait for health."""
+        """Return whether the container has reacted to the signal, and its pod is Ready.
+
+        The result is also True if the pod is gone or has finished, because the later wait for a healthy cluster covers
+        its replacement.
+        """
         with suppress(ClusterError):  # any request can fail in a disrupted cluster, and this is asked again
             pod = observation.context.pod(self.pod.namespace, self.pod.name)
             if pod is None or pod.metadata.uid != self.pod.uid or pod.finished:
@@ -107,6 +111,11 @@ class HitContainer:
         return False
 
     def _has_reacted(self, observation: Observation, pod: Pod, signal: Signal) -> bool:
+        """Return whether the container has restarted, or has had enough time to react to the signal.
+
+        If the receiver still runs, that time starts at the injection, and is at least the pod's grace period for a
+        shutdown signal. If only the receiver has ended, the main process gets `REACTION_S` from then on to exit.
+        """
         now = time.monotonic()
         processes = self.processes(observation.context)
         if not _find(self.main, processes):  # until the kubelet reports a new container, the pod's status is stale
@@ -162,7 +171,9 @@ class ProcessSignal(Fault):
             return
         name = process_freeze.timer_name(victim.uid)
         # A parent such as `su` stops itself when its child stops, so the rollback must continue it too.
-        family = [each.identity for each in signals.with_ancestors(self._process, processes) if not each.is_stopped]
+        family = [
+            process.identity for process in signals.with_ancestors(self._process, processes) if not process.is_stopped
+        ]
         script = freezing.record_script(name, family) + script
         context.cluster.change_node(victim.node, name, script, freezing.rollback_script(name))
 
@@ -171,7 +182,7 @@ class ProcessSignal(Fault):
         return {"process": self._container.state(context, self._signal), "handles the signal": is_handled}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the signal had its effect. One for a handler was delivered unless it is pending."""
+        """Return whether the signal stopped or ended the process, or was delivered to the process's handler."""
         if self._signal.stops:
             return bool(after["process"] == STOPPED)
         return after["process"] in ((RUNNING, ENDED) if after["handles the signal"] else (ENDED,))
@@ -193,6 +204,7 @@ class ProcessSignal(Fault):
 
 
 def _find(wanted: Process | None, processes: Sequence[Process]) -> Process | None:
+    """Return the current entry of `wanted` in `processes`, or None if that process has ended."""
     return next((process for process in processes if wanted and process.identity == wanted.identity), None)
 
 

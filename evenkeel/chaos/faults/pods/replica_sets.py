@@ -17,9 +17,9 @@ POLL_S = 0.25
 def remove(
     rest: Rest, app: Application, find: Callable[[], Sequence[ReplicaSet]], *, is_harmless: bool = False
 ) -> None:
-    """Delete the ReplicaSets that `find` returns, each when the controller has replaced its pods.
+    """Delete each ReplicaSet that `find` returns, once the controller has replaced its pods.
 
-    The pods of a revision that `is_harmless` differ from the earlier ones only by an annotation.
+    `is_harmless` means that the pods of the test revision differ from the earlier pods only by an annotation.
 
     Raises:
         IncompleteRollbackError: Somebody else's pause or release keeps the pods from being replaced.
@@ -48,9 +48,9 @@ def remove(
 
 
 def _with_running_pods(rest: Rest, app: Application) -> set[str]:
-    """Return the names of the controllers that still have pods. Their status leaves out terminating ones.
+    """Return the names of the controllers that still have pods, including terminating pods.
 
-    The strategy Recreate finds the pods that it must wait for through their ReplicaSet. Without that, it would start
-    their successors beside them.
+    A ReplicaSet's status does not count terminating pods. The strategy Recreate finds the pods that it must wait for
+    through their ReplicaSet. If that ReplicaSet were deleted too early, new pods would start beside the old ones.
     """
     return {pod.controller.name for pod in read_pods(rest, app.namespace) if pod.controller and not pod.finished}

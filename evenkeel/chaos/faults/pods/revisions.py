@@ -77,7 +77,10 @@ class RolloutState(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def readiness_probes(template: Template) -> Probes:
-    """Return what the rollback of a bad revision needs. The rest of a template may hold secrets."""
+    """Return each container's readiness probe by container name, for the rollback of a bad revision.
+
+    Only the probes are recorded, because the rest of a template may hold secrets.
+    """
     return {container["name"]: container.get("readinessProbe") for container in template["spec"]["containers"]}
 
 
@@ -92,7 +95,7 @@ def with_test_revision(template: Template, tag: str, probes: Probes) -> Template
 
 
 def without_test_revision(template: Template, tag: str, probes: Probes) -> Template:
-    """Return the template without what is left of `with_test_revision`, and with all that others have changed."""
+    """Return a copy of the template with the changes of `with_test_revision` undone. Others' changes are kept."""
     template = deepcopy(template)
     if value_at(template, ("metadata", "annotations", TAG_ANNOTATION)) == tag:
         del template["metadata"]["annotations"][TAG_ANNOTATION]
@@ -167,7 +170,11 @@ def tagged_replica_sets(rest: Rest, namespace: str, tag: str) -> list[ReplicaSet
         RestError: The ReplicaSets could not be listed.
     """
     listed = _replica_sets(rest, namespace)
-    return [r for r in listed if (r.spec.template.metadata.annotations or {}).get(TAG_ANNOTATION) == tag]
+    return [
+        replica_set
+        for replica_set in listed
+        if (replica_set.spec.template.metadata.annotations or {}).get(TAG_ANNOTATION) == tag
+    ]
 
 
 def replicas_by_revision(rest: Rest, namespace: str, *, timeout_s: float = TIMEOUT_S) -> dict[str, int]:
@@ -177,7 +184,10 @@ def replicas_by_revision(rest: Rest, namespace: str, *, timeout_s: float = TIMEO
         RestError: The ReplicaSets could not be listed.
     """
     listed = _replica_sets(rest, namespace, timeout_s)
-    return {revision_of(r.labels): 1 if r.spec.replicas is None else r.spec.replicas for r in listed}
+    return {
+        revision_of(replica_set.labels): 1 if replica_set.spec.replicas is None else replica_set.spec.replicas
+        for replica_set in listed
+    }
 
 
 def _replica_sets(rest: Rest, namespace: str, timeout_s: float = TIMEOUT_S) -> list[ReplicaSet]:
@@ -189,7 +199,7 @@ def rollout_poller(context: ExperimentContext) -> Poller:
     contexts = targeted(context)
     return Poller(
         POLLER_NAME,
-        lambda: {f"revisions/{each.app_name}": read_state(each) for each in contexts},
+        lambda: {f"revisions/{app_context.app_name}": read_state(app_context) for app_context in contexts},
         POLL_S * len(contexts),
     )
 
@@ -223,9 +233,10 @@ def rollout_states(observation: Observation) -> list[tuple[float, RolloutState]]
 
 
 def lost_pods(states: Sequence[RolloutState]) -> set[str]:
-    """Return the UIDs of the pods that went away during a rollout, unless its controller accounts for all of them.
+    """Return the UIDs of all pods that went away during a rollout, unless the rollout explains every removal.
 
-    At a constant number of replicas, a rollout neither removes a new pod nor creates an old one.
+    With a constant number of replicas, a rollout never removes a new pod and never creates an old pod. If either
+    happened, something else has removed a pod. Otherwise the result is empty.
     """
     steps = [(before, after) for before, after in pairwise(states) if after.new_desired]
     if not any(before.new_uids - after.new_uids or after.old_uids - before.old_uids for before, after in steps):
@@ -234,7 +245,11 @@ def lost_pods(states: Sequence[RolloutState]) -> set[str]:
 
 
 def widest_bounds(observation: Observation) -> RolloutBounds:
-    """Return bounds that allow for each number of replicas that the workload has had. Raises `RestError`."""
+    """Return rollout bounds that are wide enough for every replica count that was observed. Raises `RestError`.
+
+    The workload may be scaled during the rollout, which changes its bounds. The result allows the lowest number of
+    Ready pods, and the highest total number of pods, that any of those bounds allowed.
+    """
     subject = f"revisions/{observation.context.app_name}"
     states = [
         state for change in observation.changes if change.subject == subject for state in (change.old, change.new)
@@ -276,7 +291,9 @@ def check_rollout_stalls(states: Sequence[tuple[float, RolloutState]], bounds: R
 def check_no_traffic(observation: Observation) -> Check:
     """Check that no pod of the test revision was ever a ready endpoint of a Service."""
     new_pods = frozenset[str]().union(*(state.new_pods for _, state in rollout_states(observation)))
-    listed = [frozenset(c.new or ()) for c in observation.after_injection if c.subject.startswith("endpoints/")]
+    listed = [
+        frozenset(change.new or ()) for change in observation.after_injection if change.subject.startswith("endpoints/")
+    ]
     served = sorted(new_pods.intersection(frozenset[str]().union(*listed)))
     message = f"of {len(new_pods)} pod(s) of the bad revision {len(served)} got traffic{': ' if served else ''}"
     return checked("bad-revision-unserved", not served if new_pods else None, message + ", ".join(served))

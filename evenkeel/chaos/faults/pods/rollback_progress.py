@@ -1,4 +1,7 @@
-"""Bounds the wait for the rollback of a test revision by its progress, since pods may start slowly."""
+"""Limits the wait for the rollback of a test revision. The timeout restarts whenever a pod is replaced.
+
+A fixed timeout for the whole rollback would be too short for a workload with many pods that start slowly.
+"""
 
 from __future__ import annotations
 

@@ -58,7 +58,7 @@ _COMPLETION_TEXTS = {
 
 def require_working_strategy(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return a refusal for each targeted workload that is paused, or whose rollout would never begin or finish."""
-    return [refusal for each in targeted(context) for refusal in _strategy_refusals(each)]
+    return [refusal for app_context in targeted(context) for refusal in _strategy_refusals(app_context)]
 
 
 def _strategy_refusals(context: ExperimentContext) -> list[Refusal]:
@@ -71,7 +71,7 @@ def _strategy_refusals(context: ExperimentContext) -> list[Refusal]:
         bounds = revisions.rollout_bounds(workload)
     except InvalidValueError as error:
         return [Refusal(context.app, str(error), "correct its update strategy")]
-    if bounds.problem and bounds.unavailable < bounds.replicas:  # stopping all pods is a matter of consent
+    if bounds.problem and bounds.unavailable < bounds.replicas:  # the user may consent to stopping all pods
         return [Refusal(context.app, bounds.problem, "correct its update strategy: the rollout would never end")]
     if not bounds.unavailable and not bounds.surge:
         advice = "test an update through its operator, with `chaos.patched`"
@@ -93,11 +93,11 @@ def rollout_footprints(context: ExperimentContext, victim: Victim) -> list[Footp
     Raises:
         ClusterError: A workload's strategy is malformed.
     """
-    footprints = [_footprint(each) for each in targeted(context)]
+    footprints = [_footprint(app_context) for app_context in targeted(context)]
     if len(footprints) == 1:
         return footprints
     # A Service that selects several of the workloads may lose the pods of all of them at once.
-    stopped = {uid for each in footprints if each.max_pods >= len(each.uids) for uid in each.uids}
+    stopped = {uid for footprint in footprints if footprint.max_pods >= len(footprint.uids) for uid in footprint.uids}
     return [*footprints, Footprint(uids=stopped, namespace=victim.namespace)]
 
 
@@ -113,29 +113,35 @@ def _footprint(context: ExperimentContext) -> Footprint:
 
 
 def _parts(context: ExperimentContext, victim: Victim) -> list[tuple[ExperimentContext, Victim]]:
-    """Return the context and the victim of each rollout. A tag identifies the revision of one workload."""
+    """Return a context and a victim for each targeted workload. Each victim has the tag of its own test revision."""
     if not victim.members:
         return [(context, replace(victim, tag=_lasting_tag(context, victim) or victim.tag))]
-    return [
-        (
-            each,
-            replace(victim, name=each.app_name, members=(), tag=_lasting_tag(each, victim) or f"{victim.tag}-{index}"),
-        )
-        for index, each in enumerate(targeted(context))
-    ]
+    parts: list[tuple[ExperimentContext, Victim]] = []
+    for index, app_context in enumerate(targeted(context)):
+        tag = _lasting_tag(app_context, victim) or f"{victim.tag}-{index}"
+        parts.append((app_context, replace(victim, name=app_context.app_name, members=(), tag=tag)))
+    return parts
 
 
 def _lasting_tag(context: ExperimentContext, victim: Victim) -> str:
-    """The role `edit` can't delete a ControllerRevision. Every run reuses one, or they would displace the history."""
+    """Return a tag that is the same in every run, for the good revision of a StatefulSet or DaemonSet.
+
+    Return an empty string in all other cases. The built-in role `edit` can't delete a ControllerRevision, so the test
+    revision may stay. With a fixed tag, every run reuses that revision instead of pushing real ones out of the history.
+    """
     may_stay = victim.kind in application.CONTROLLER_REVISION_KINDS and victim.target == GOOD_REVISION_TARGET
     return f"{victim.target}-{zlib.crc32(context.app.encode()):08x}" if may_stay else ""
 
 
 def _for_each_workload(find: Callable[[Observation], list[_Found]]) -> Callable[[Observation], list[_Found]]:
+    """Return a function that calls `find` once for each targeted workload, and joins the steps or checks.
+
+    If the victim lists its workloads in `members`, each result gets the name of its workload as its subject.
+    """
     return lambda observation: [
         replace(found, subject=part.name) if observation.victim.members else found
-        for each, part in _parts(observation.context, observation.victim)
-        for found in find(replace(observation, context=each, victim=part))
+        for app_context, part in _parts(observation.context, observation.victim)
+        for found in find(replace(observation, context=app_context, victim=part))
     ]
 
 
@@ -204,7 +210,7 @@ class RollingUpdate(Fault):
     checks = (During(_for_each_workload(check_rollout), pollers=(revisions.POLLER_NAME, ENDPOINTS)),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        apps = [each.applications[0] for each in targeted(context)]
+        apps = [app_context.applications[0] for app_context in targeted(context)]
         for app in apps:
             if app.kind not in application.TEMPLATE_KINDS:
                 kinds = ", ".join(application.TEMPLATE_KINDS)
@@ -231,8 +237,8 @@ class RollingUpdate(Fault):
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         return {
             f"{key} of {part.name}" if victim.members else key: value
-            for each, part in _parts(context, victim)
-            for key, value in _revision_evidence(each, part).items()
+            for app_context, part in _parts(context, victim)
+            for key, value in _revision_evidence(app_context, part).items()
         }
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
@@ -243,6 +249,7 @@ class RollingUpdate(Fault):
 
 
 def _roll_out(context: ExperimentContext, victim: Victim) -> None:
+    """Give one workload the test revision. For the target `rollback`, revert it soon after its first pod appears."""
     app = context.applications[0]
     probes = _replaced_probes(context, victim)
     revisions.change_template(context.rest, app, lambda old: revisions.with_test_revision(old, victim.tag, probes))
@@ -262,7 +269,10 @@ def _revision_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
         uids = sorted(pod.metadata.uid for pod in context.app_pods() if not pod.metadata.deletion_timestamp)
         return {"new ControllerRevision": ", ".join(names) or "none", "UIDs of the pods": ", ".join(uids)}
     replica_sets = revisions.tagged_replica_sets(context.rest, victim.namespace, victim.tag)
-    summaries = [f"{r.name}, {r.status.replicas} pod(s), {r.status.ready_replicas} Ready" for r in replica_sets]
+    summaries = [
+        f"{replica_set.name}, {replica_set.status.replicas} pod(s), {replica_set.status.ready_replicas} Ready"
+        for replica_set in replica_sets
+    ]
     return {"ReplicaSet of the new revision": "; ".join(summaries) or "none"}
 
 
@@ -273,6 +283,7 @@ def restore_arguments(context: ExperimentContext, victim: Victim) -> dict[str, A
 
 
 def _replaced_probes(context: ExperimentContext, victim: Victim) -> revisions.Probes:
+    """Return the readiness probes that the test revision replaces. A good revision replaces none."""
     if victim.target == GOOD_REVISION_TARGET:
         return {}
     return revisions.readiness_probes(revisions.read_template(context.rest, context.applications[0]))

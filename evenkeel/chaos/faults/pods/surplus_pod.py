@@ -44,17 +44,14 @@ def surplus_pod_poller(context: ExperimentContext) -> Poller:
 
     def poll() -> Mapping[str, Any]:
         pods = context.rest.items(resource_path("pods", context.app_namespace), Pod, timeout_s=POLL_TIMEOUT_S)
-        return {
-            POD_OBSERVATION_KEY: _adoption_state(
-                next((pod for pod in pods if CREATOR_ANNOTATION in pod.annotations), None)
-            )
-        }
+        surplus = next((pod for pod in pods if CREATOR_ANNOTATION in pod.annotations), None)
+        return {POD_OBSERVATION_KEY: _adoption_state(surplus)}
 
     return Poller(POD_OBSERVATION_KEY, poll, 0.1)
 
 
 def adoption_steps(observation: Observation) -> list[Step]:
-    """Return the steps in which the ReplicaSet adopts the surplus pod and, as is required, deletes it."""
+    """Return the steps in which the ReplicaSet adopts and deletes the surplus pod. Only the deletion is required."""
     adopted = observation.first_time(POD_OBSERVATION_KEY, lambda state: state == POD_ADOPTED)
     deleted = observation.first_time(POD_OBSERVATION_KEY, lambda state: state == POD_TERMINATING)
     return [
@@ -168,6 +165,7 @@ def check_reapply(rest: Rest, namespace: str, deployment: str) -> Check:
 
 
 def _manifest(deployment: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a Deployment's last applied configuration, or else a manifest with its current spec."""
     metadata = deployment["metadata"]
     if last_applied := (metadata.get("annotations") or {}).get(LAST_APPLIED):
         return dict(msgspec.json.decode(last_applied))

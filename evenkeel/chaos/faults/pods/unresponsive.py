@@ -27,7 +27,7 @@ def current_pod(context: ExperimentContext, victim: Victim) -> Pod:
 
 
 def running_containers(pod: Pod) -> dict[str, str]:
-    """Return the runtime's id of each running container, by name. It is empty until the kubelet reports it."""
+    """Return the runtime's id of each running container, by name. An id is empty until the kubelet reports it."""
     statuses = [*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ())]
     running = [status for status in statuses if not (status.state.waiting or status.state.terminated)]
     return {status.name: status.container_id.rpartition("/")[2] for status in running}

@@ -43,9 +43,10 @@ class LeaderKill(Fault):
         return {**stateful.leader_evidence(context), f"UID of {victim.name}": uid}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the victim led until the injection, and its process is gone as well as its API object.
+        """Return whether the victim was the leader until the injection, and its process has ended.
 
-        A new leader or a Ready replacement shows the latter.
+        The deletion of the pod's API object does not show that the process has ended. A new leader or a Ready
+        replacement pod does.
         """
         old_leader, old_uid = before.values()
         leader, uid = after.values()

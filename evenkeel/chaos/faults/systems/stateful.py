@@ -41,7 +41,11 @@ TARGETS = {
 PERMISSIONS = (
     *pod_deletion.APP_PERMISSIONS,
     *allow("get", "statefulsets", "apps", APP_NAMESPACE),
-    *(Permission(p.verb, p.resource, "", APP_NAMESPACE, p.name) for system in _SYSTEMS for p in system.permissions),
+    *(
+        Permission(needed.verb, needed.resource, "", APP_NAMESPACE, needed.name)
+        for system in _SYSTEMS
+        for needed in system.permissions
+    ),
 )
 TIMING = Timing(observe_s=(10.0, 120.0), verify_timeout_s=60.0)
 
@@ -72,12 +76,14 @@ def target_system(context: ExperimentContext) -> TargetSystem:
 
 
 def _labelled(context: ExperimentContext) -> LabelledSystem:
+    """Return the user's own database, which is found by its labels once and then cached in the context."""
     if context.labelled_system is None:
         context.labelled_system = labelled_system.find(context.rest, context.app_namespace, context.leader_selector)
     return context.labelled_system
 
 
 def _provided(context: ExperimentContext) -> tuple[LeaderBasedSystem, SystemAccess]:
+    """Return the built-in system that the experiment's target names, and the means to access it."""
     access = SystemAccess(cluster=context.cluster, rest=context.rest, namespace=context.app_namespace)
     return leader_based_systems()[context.target], access
 
@@ -116,8 +122,8 @@ def select_leader(context: ExperimentContext, target: str) -> Victim:
 def require_majority(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return refusals if losing the victim would violate a PodDisruptionBudget or leave too few Ready members.
 
-    That is less than a majority. A labelled system may be a primary with one replica, and its quorum is unknown, so
-    all its other members must be Ready.
+    A majority of the members must stay Ready. For a labelled system, which is the user's own database, all other
+    members must be Ready instead: its quorum is unknown, and it may be a primary with a single replica.
     """
     system = target_system(context)
     pods = system.pods()
@@ -127,7 +133,7 @@ def require_majority(context: ExperimentContext, victim: Victim) -> list[Refusal
     if context.target == labelled_system.TARGET:
         needed = max(1, len(others))
         # Operators give the leader a budget of its own, to switch over before a drain. It never allows a disruption.
-        budgets = [each for each in budgets if any(matches(each.spec.selector, pod.labels) for pod in others)]
+        budgets = [budget for budget in budgets if any(matches(budget.spec.selector, pod.labels) for pod in others)]
     refusals = budget_violations(budgets, [pod for pod in pods if pod.metadata.uid == victim.uid])
     remaining = sum(pod.ready for pod in others)
     if remaining < needed:
@@ -223,15 +229,18 @@ def takeover_steps(observation: Observation) -> list[Step]:
 
 
 def new_leader(observation: Observation) -> Change | None:
-    """Return the change that made another member the leader, or None if there was none.
+    """Return the change that gave the system a leader again after the injection, or None if there was none.
 
-    If the leader's name never changed, the result is the time when its recreated pod became Ready. A member with a
-    persistent volume can keep the leadership, as Patroni does while its lock lasts.
+    Usually another member takes over. However, a member with a persistent volume can keep the leadership, as Patroni
+    does while its lock lasts. If the leader still has the victim's name, the result is a change at the time when the
+    victim's recreated pod was both Ready and the leader.
     """
     victim = observation.victim
     subject = f"leader/{victim.target}"
     history = [change for change in observation.changes if change.subject == subject]
-    takeover = next((c for c in observation.changes_to(subject) if c.new not in (None, "", victim.name)), None)
+    takeover = next(
+        (change for change in observation.changes_to(subject) if change.new not in (None, "", victim.name)), None
+    )
     if takeover is not None or (history and history[-1].new != victim.name):
         return takeover
     for change in observation.changes_to(f"pods/{member_selector(observation)}"):

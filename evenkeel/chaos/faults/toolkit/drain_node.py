@@ -28,7 +28,7 @@ def require_evictable_at_once(context: ExperimentContext, victim: Victim) -> lis
     namespaces = sorted({pod.namespace for pod in pods})
     budgets = [budget for namespace in namespaces for budget in read_budgets(context.rest, namespace)]
     advice = "Chaos Toolkit evicts all pods at once: use node-drain, which waits for the budget"
-    return [Refusal(each.object, each.observed, advice) for each in budget_violations(budgets, pods)]
+    return [Refusal(refusal.object, refusal.observed, advice) for refusal in budget_violations(budgets, pods)]
 
 
 class DrainNode(Fault):
@@ -57,6 +57,10 @@ class DrainNode(Fault):
     )
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the named node, or else a worker whose pods can all be evicted at once, preferably the busiest.
+
+        If there is no such worker, return the busiest worker, which the safeguards then refuse.
+        """
         if context.on is not None:
             return shipped.tagged(node_failures.chosen_node(context))
         busiest = node_failures.busiest_worker(context)
@@ -65,7 +69,7 @@ class DrainNode(Fault):
         others = (
             node_failures.with_lost_replica_count(context, Victim("Node", name, nodes=(name,))) for name in workers
         )
-        possible = (each for each in chain([busiest], others) if not require_evictable_at_once(context, each))
+        possible = (worker for worker in chain([busiest], others) if not require_evictable_at_once(context, worker))
         return shipped.tagged(next(possible, busiest))
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

@@ -47,7 +47,7 @@ def start(
         ClusterError: The hypothesis does not hold, or the action has failed.
     """
     document = experiment_file.document(fault)
-    del document["controls"]  # it is for `chaos run`, which has no guard yet
+    del document["controls"]  # only `chaos run` needs the control; here Evenkeel already guards the run
     if action is not None:
         document["method"][0]["provider"] |= {"module": action.module, "func": action.function}
     document["configuration"] = {"app_namespace": victim.namespace}
@@ -62,7 +62,10 @@ def start(
 
 
 def finish(context: ExperimentContext, victim: Victim) -> Check:
-    """Evaluate the hypothesis again. Its probe does not wait, so the application first gets time to replace pods."""
+    """Run the rest of the file, which evaluates the hypothesis again, and return the resulting check.
+
+    The hypothesis's probe does not wait, so the application first gets up to `REPLACEMENT_TIMEOUT_S` to replace pods.
+    """
     for _ in attempts(REPLACEMENT_TIMEOUT_S, every_s=0.5):
         context.checkpoint()
         with suppress(RestError):  # the probe reports an error that lasts
@@ -76,8 +79,14 @@ def _has_its_replicas(context: ExperimentContext) -> bool:
 
 
 def _has_steady_state(context: ExperimentContext) -> bool:
-    """Return whether the hypothesis applies. It needs a workload with a selector, which no other fault has hit."""
-    return any(not (app.is_known_by_pods or context.is_hit_by_others(app)) for app in context.applications[:1])
+    """Return whether the file's steady-state hypothesis applies to the application.
+
+    The application must be a workload of a known kind, which has a selector, and no other fault may have hit it.
+    """
+    if not context.applications:
+        return False
+    app = context.applications[0]
+    return not (app.is_known_by_pods or context.is_hit_by_others(app))
 
 
 def application_variables(namespace: str, workload: Workload) -> dict[str, object]:
@@ -92,7 +101,7 @@ def undo(
     """Return the rollback that ends Chaos Toolkit, restores the `scaled` workloads and uncordons `nodes`."""
     steps = [
         "end Chaos Toolkit",
-        *(f"scale {each.namespace}/{each.name} back to {each.replicas}" for each in scaled),
+        *(f"scale {workload.namespace}/{workload.name} back to {workload.replicas}" for workload in scaled),
         *(f"uncordon {node}" for node in nodes),
     ]
     pending = str(execution.pending_path_of(victim.tag))
