@@ -76,7 +76,7 @@ class BadLink(Fault):
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the busiest worker's network link. The victim's `replicas` is 0, because no pod needs to be replaced."""
+        """Return the busiest worker's link. The victim's `replicas` is 0, because no pod needs to be replaced."""
         worker = node_failures.busiest_worker(context)
         mechanism = context.cluster.describe_impairment(IMPAIRMENTS[target])
         reason = f"{self.targets[target]}, made by {mechanism}; {worker.reason}"
