@@ -1,4 +1,7 @@
-"""Keeps an experiment's access to the API alive, and tells its loss from an outage of the cluster."""
+"""Keeps the prober's API credentials current, and reports the periods in which Evenkeel had no access to the API.
+
+Without this distinction, expired credentials would look like an outage of the cluster.
+"""
 
 from __future__ import annotations
 
@@ -25,9 +28,10 @@ def endpoint(context: ExperimentContext) -> Endpoint:
 
 
 def refresh_credentials(context: ExperimentContext, prober: Prober) -> None:
-    """Send new credentials to a started prober until it ends.
+    """Start a thread that sends the latest API credentials to a running prober until the prober ends.
 
-    They are refreshed before they expire. After a 401, the observer's own requests refresh them.
+    The thread refreshes the credentials before they expire. If the API server rejects them earlier (401), the
+    observer's own requests refresh them.
     """
 
     def feed() -> None:
@@ -40,7 +44,7 @@ def refresh_credentials(context: ExperimentContext, prober: Prober) -> None:
 
 
 def is_lost(context: ExperimentContext) -> bool:
-    """Return whether there has been no access for so long that waiting would prove nothing."""
+    """Return whether Evenkeel has no access to the API now, and has had none for over `API_ACCESS_LOST_TIMEOUT_S`."""
     lapses = context.rest.client.login.lapses
     return (
         bool(lapses) and lapses[-1].end == math.inf and time.monotonic() - lapses[-1].start > API_ACCESS_LOST_TIMEOUT_S
@@ -48,7 +52,10 @@ def is_lost(context: ExperimentContext) -> bool:
 
 
 def describe_lapse(rest: Rest, since: float) -> str:
-    """Return why there was no access at some time after `since` (monotonic clock), or an empty string."""
+    """Describe the first loss of API access after `since` (monotonic clock), or return an empty string.
+
+    A loss is ignored unless more than `MIN_ACCESS_LAPSE_S` of it lies after `since`.
+    """
     for lapse in rest.client.login.lapses:
         if lapse.end - max(lapse.start, since) > MIN_ACCESS_LAPSE_S:
             seconds = min(lapse.end, time.monotonic()) - lapse.start

@@ -1,4 +1,11 @@
-"""The figures of a client, as pure functions of its history. Each raises `NotMeasuredError` rather than guess."""
+"""Computes the figures that a test asserts on, such as a client's success rate, latency and longest outage.
+
+Each figure is a pure function of the client's call history. If the history can't show a figure, the function raises
+`NotMeasuredError`, whose message says what to change in the test.
+
+A fault is *lifted* when its rollback begins, if it keeps disrupting until then, as a freeze does. A call is *released*
+if it hung until that moment and then succeeded. Such a success is due to the rollback, and not to the application.
+"""
 
 from __future__ import annotations
 
@@ -18,9 +25,11 @@ from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.latency import quantile
 from evenkeel.chaos.history.poll_history import NEVER
 
-JITTER_S = 0.25  # by which a busy machine may delay a call
-STEADY_S = 2.0  # for which calls must succeed, because one success also occurs within a partial outage
-MAX_DILUTION = 2  # of a fault's share of failures; so a success rate of at most 0.5 is never refused
+JITTER_S = 0.25  # how long a busy machine may delay a call
+STEADY_S = 2.0  # how long calls must keep succeeding, because some calls succeed even during a partial outage
+# The share of failures during a fault may be this many times the share in the whole span before `success_rate` treats
+# the rate as diluted. With a factor of 2, a success rate of 0.5 or less never counts as diluted.
+MAX_DILUTION = 2
 RECOVERY_HINT = "call eventually(client.succeeding, within_s=...) within the fault's block"
 MORE_CALLS_HINT = "make more calls a second, or let the block last longer"
 
@@ -30,17 +39,24 @@ class NotMeasuredError(Exception):
 
 
 class Span(Struct, frozen=True):
-    """The time to which a figure refers. Only successes that lie wholly within `in_effect` are counted."""
+    """The part of a client's history that a figure is computed from, in seconds on the monotonic clock.
+
+    `in_effect` is the period in which the fault was certainly in place. `succeeded` counts only the successes that lie
+    wholly within it.
+    """
 
     history: CallHistory
     start: float
     end: float
     in_effect: tuple[float, float] = (-NEVER, NEVER)
-    faults: Sequence[FaultTimes] = ()  # those that the calls must not have missed
+    faults: Sequence[FaultTimes] = ()  # the faults whose effect the calls must have sampled
 
 
 def span_of(history: CallHistory, fault: FaultTimes | None = None) -> Span:
-    """Return the whole time of a client, or that in which a fault may have affected it."""
+    """Return the span of the whole history or, given a `fault`, the span in which it may have affected the client.
+
+    Raises `NotMeasuredError` if the fault was not proven, or if the client did not run throughout the fault.
+    """
     if fault is None:
         return Span(history, history.start, history.end, faults=history.faults)
     if fault.proven == NEVER:
@@ -65,23 +81,32 @@ def errors(span: Span) -> dict[str, int]:
 
 
 def succeeded(span: Span) -> int:
-    """Return the number of successes. It is 0 only if a call failed, or waited for much longer than usual."""
+    """Return the number of successful calls that began and ended within `span.in_effect`.
+
+    The result is 0 only if a call failed or waited much longer than usual. Otherwise the client made too few calls to
+    tell, and `NotMeasuredError` is raised.
+    """
     start, end = span.in_effect
     calls = [call for call in _calls(span) if call.end >= start and call.start <= end]
     if count := sum(not call.error and start <= call.start and call.end <= end for call in calls):
         return count
     _require_no_stall(span.history, max(start, span.start), min(end, span.end))
     usual_s = median([call.duration_s for call in span.history.between(-NEVER, span.start)] or [NEVER])
-    if not any(call.error or min(call.end, end) - max(call.start, start) > 2 * usual_s + JITTER_S for call in calls):
+    long_wait_s = 2 * usual_s + JITTER_S
+    if not any(call.error or min(call.end, end) - max(call.start, start) > long_wait_s for call in calls):
         raise NotMeasuredError(f"no call began and ended while the fault was in place; {MORE_CALLS_HINT}")
     return 0
 
 
 def success_rate(span: Span) -> float:
-    """Return the share of successes among the calls that were made, or that a hanging call kept from being made.
+    """Return the share (0 to 1) of the calls that succeeded. A released call counts as a failure.
 
-    Without the latter, a service that hangs for half of the time would seem to fail hardly any call. An outage that
-    only a rollback has ended must not be diluted by the time around its fault. A low rate is thus always measured.
+    The calls that were due while another call hung count as failures too. Otherwise a service that hangs for half of
+    the time would seem to fail hardly any call.
+
+    If an outage ended only because the fault was rolled back, the rate depends on how long the client ran before and
+    after the fault. `NotMeasuredError` is raised if that time dilutes the share of failures by more than
+    `MAX_DILUTION`.
     """
     _require_no_stall(span.history, span.start, span.end)
     weighted, released = _weighted_calls(span), _released_calls(span)
@@ -96,13 +121,16 @@ def success_rate(span: Span) -> float:
 
 
 def _rate(weighted: Sequence[tuple[Call, int]], released: Collection[Call]) -> float:
+    """Return the number of successes that were not released, divided by the total weight of the calls."""
     return sum(call.ok and call not in released for call, _ in weighted) / sum(weight for _, weight in weighted)
 
 
 def latency_s(span: Span, share: float) -> float:
-    """Return the seconds that `share` (0 to 1) of the successes did not exceed, corrected for coordinated omission.
+    """Return the latency quantile `share` (0 to 1) of the successful calls, in seconds.
 
-    A call that a rollback has released might have taken any time, and so counts as slower than all others.
+    The result is corrected for coordinated omission: a call that hung counts once for each call that was due meanwhile.
+    A released call could have taken any time, so it counts as slower than all others. `NotMeasuredError` is raised if
+    the quantile falls on a released call.
     """
     successes = [call for call, weight in _weighted_calls(span) if call.ok for _ in range(weight)]
     if not successes:
@@ -117,9 +145,10 @@ def latency_s(span: Span, share: float) -> float:
 
 
 def max_outage_s(span: Span) -> float:
-    """Return an upper bound of the longest outage, total or partial. One that outlasts the span counts in full.
+    """Return an upper bound of the longest total or partial outage, in seconds.
 
-    A name whose calls failed or waited is measured by itself, so that the successes of other names don't hide that.
+    An outage that continues after the span counts in full. If calls with one name failed or were slow, they are also
+    measured separately, so that the successes of calls with other names don't hide their outage.
     """
     calls = _calls(span)
     _require_own_recovery(span)
@@ -149,7 +178,11 @@ def succeeding(history: CallHistory, since: float) -> bool | None:
 
 
 def has_sampled(history: CallHistory, fault: FaultTimes) -> bool:
-    """Return whether a fault has lasted for a few calls, or for so long that one which hangs stands out."""
+    """Return whether the client has observed the fault for long enough to measure it.
+
+    It has if `SUCCESS_THRESHOLD` calls began and ended after the fault was proven, or if so much time has passed that a
+    hanging call can be told from a normal one.
+    """
     starts = [call.start for call in history.calls if call.start >= fault.proven]
     if len(starts) >= SUCCESS_THRESHOLD and history.is_complete(starts[-1]):
         return True
@@ -162,7 +195,11 @@ def _lifted_faults(span: Span) -> list[FaultTimes]:
 
 
 def _released_calls(span: Span) -> set[Call]:
-    """Return the successes that hung until a rollback. Under a delay, others have taken as long without its help."""
+    """Return the successful calls that hung until a fault was lifted.
+
+    A slow call is not included if other calls took about as long and finished while the fault was in place, as they do
+    under a network delay.
+    """
     released: set[Call] = set()
     for fault in _lifted_faults(span):
         for calls in by_name(span.history.calls).values():
@@ -185,7 +222,10 @@ def _require_own_recovery(span: Span, hint: str = RECOVERY_HINT) -> None:
 
 
 def _waiting(calls: Sequence[Call], at: float) -> list[Call]:
-    """Return the calls that were in flight at that time, and were late or far slower than any before them."""
+    """Return the calls that were in flight at the time `at` and took unusually long.
+
+    A call took unusually long if it was much slower than the median, or than every call that had ended by `at`.
+    """
     usual_s = median(call.duration_s for call in calls)
     slowest_s = max((call.duration_s for call in calls if call.end <= at), default=NEVER)
     in_flight = (call for call in calls if call.start < at < call.end)
@@ -199,10 +239,14 @@ def _is_late(duration_s: float, usual_s: float) -> bool:
 
 
 def _until_recovery(calls: Sequence[Call], later: Sequence[Call]) -> Sequence[Call]:
-    """Return those of the `later` calls that it took to end an outage at the end of `calls`."""
+    """Return the `later` calls up to the end of an outage that is still open at the end of `calls`.
+
+    The outage ends with `SUCCESS_THRESHOLD` successes in a row, or with the last call if that succeeded. Raises
+    `NotMeasuredError` if the last call failed.
+    """
     recent = list(calls[-SUCCESS_THRESHOLD:])
     for count, call in enumerate(later):
-        if not any(each.error for each in recent):
+        if not any(recent_call.error for recent_call in recent):
             return later[:count]
         recent = [*recent[1:], call]
     if recent[-1].error:
@@ -214,6 +258,7 @@ def _until_recovery(calls: Sequence[Call], later: Sequence[Call]) -> Sequence[Ca
 
 
 def _calls(span: Span) -> list[Call]:
+    """Return the calls in the span. Raises `NotMeasuredError` if there are none, or if their record is incomplete."""
     history = span.history
     if history.problem:
         raise NotMeasuredError(history.problem)
@@ -231,7 +276,11 @@ def _calls(span: Span) -> list[Call]:
 
 
 def _representative_calls(span: Span) -> list[Call]:
-    """Return the calls, unless none has failed during a fault for most of which the client paused between two."""
+    """Return the calls in the span, after checking that the client did not miss a fault.
+
+    Raises `NotMeasuredError` if no call failed during a fault, but the client paused between two calls for more than
+    half of that fault.
+    """
     calls = _calls(span)
     for fault in span.faults:
         for step in (fault.rollback_finished, fault.healthy):
@@ -246,12 +295,17 @@ def _representative_calls(span: Span) -> list[Call]:
 
 
 def _longest_pause_s(calls: Sequence[Call], start: float, end: float) -> float:
+    """Return the longest time between `start` and `end` in which no call was in flight, in seconds."""
     idle_since = accumulate((call.end for call in calls), max, initial=start)
     return max(until - since for since, until in zip(idle_since, [*(call.start for call in calls), end], strict=True))
 
 
 def _weighted_calls(span: Span) -> list[tuple[Call, int]]:
-    """Return each call with the number of calls for which it stands: itself, and those that were due while it hung."""
+    """Return each call in the span with its weight, which is the number of calls that it stands for.
+
+    A client makes no calls while it waits for a response. A failed or late call therefore stands for all the calls that
+    the client would have made in that time at its normal interval. Any other call has the weight 1.
+    """
     calls = _representative_calls(span)
     usual_s = {name: median(call.duration_s for call in named) for name, named in by_name(span.history.calls).items()}
 
@@ -262,6 +316,7 @@ def _weighted_calls(span: Span) -> list[tuple[Call, int]]:
 
     pairs = pairwise(span.history.calls)
     intervals = [later.start - call.start for call, later in pairs if call.ok and not hung_s(call, later.start)]
+    # If the normal interval is unknown or 0, it is taken as infinite, which gives every call the weight 1.
     interval_s = fmean(intervals or [NEVER]) or NEVER
     next_starts = [*(call.start for call in calls[1:]), span.end]
     return [
@@ -271,11 +326,13 @@ def _weighted_calls(span: Span) -> list[tuple[Call, int]]:
 
 
 def _require_path(history: CallHistory, start: float, end: float) -> None:
+    """Raise `NotMeasuredError` if a slow or broken relay affected calls between `start` and `end`."""
     if periods := history.unmeasured_between(start, end):
         raise NotMeasuredError(f"{path_gaps.describe(periods)}; repeat the test, or measure it with chaos.probe")
 
 
 def _require_no_stall(history: CallHistory, start: float, end: float) -> None:
+    """Raise `NotMeasuredError` if the client itself was stalled for a significant time in that period."""
     for began, ended in history.stalls:
         if min(ended, end) - max(began, start) > min(JITTER_S, (end - start) / 2):
             raise NotMeasuredError(

@@ -82,8 +82,11 @@ def create_pod(rest: Rest, pod: str, role: str, spec: Mapping[str, Any], node: s
 
 
 def dry_run(rest: Rest, spec: Mapping[str, Any]) -> None:
-    """Raise `RestError` if the cluster would reject a helper pod with this spec."""
-    if not require_permissions(rest, allow("create", "pods", "", NAMESPACE)):  # otherwise a controller creates it
+    """Raise `RestError` if the cluster would reject a helper pod with this spec.
+
+    The check is skipped if this account may not create pods itself, in which case a controller creates them.
+    """
+    if not require_permissions(rest, allow("create", "pods", "", NAMESPACE)):  # no permission is missing
         metadata = {"generateName": "helper-"}
         admission.dry_run_pod(rest, NAMESPACE, {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
 

@@ -7,7 +7,7 @@ import tempfile
 
 
 class LineFile:
-    """The child appends lines to `file`, which has no name, and which the parent must close."""
+    """An unnamed temporary file, to which a child process appends lines. The parent must close `file`."""
 
     def __init__(self) -> None:
         self.file = tempfile.TemporaryFile()  # noqa: SIM115 - it lives as long as the child

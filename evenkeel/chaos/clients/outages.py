@@ -68,7 +68,7 @@ class Window(Interval, frozen=True, kw_only=True):
     failed: int
     bursts: int  # runs of consecutive failures
     last_failed: float  # when the last failed call began
-    position: Interval  # among all calls that were due, counted in calls
+    position: Interval  # where the window lies in the sequence of calls, counted in calls instead of seconds
 
 
 class PartialOutage(Interval, frozen=True):
@@ -94,17 +94,18 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def longest(self) -> float:
         """Return the duration of the longest outage window, in seconds."""
-        return max((w.duration for w in self.windows), default=0.0)
+        return max((window.duration for window in self.windows), default=0.0)
 
     @property
     def total(self) -> float:
-        """Return the seconds that the windows cover. They overlap where calls hang."""
-        return fsum(i.length for i in merge_intervals(Interval(w.start, w.start + w.duration) for w in self.windows))
+        """Return the total seconds of outage. Windows can overlap when calls hang, and overlaps count once."""
+        covered = merge_intervals(Interval(window.start, window.start + window.duration) for window in self.windows)
+        return fsum(interval.length for interval in covered)
 
     @property
     def at_least(self) -> float:
         """Return the lower bound of the longest outage, in seconds."""
-        return max((w.at_least for w in self.windows), default=0.0)
+        return max((window.at_least for window in self.windows), default=0.0)
 
     @property
     def error_bar(self) -> float:
@@ -113,7 +114,7 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def proven_s(self) -> float:
-        """Return the lower bound of the longest outage, total or partial. That of a single failed probe is 0."""
+        """Return the lower bound of the longest total or partial outage. It is 0 for a single failed probe."""
         return max(self.at_least, self.partial().length)
 
     def exceeds(self, limit_s: float) -> bool:
@@ -121,20 +122,28 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
         return self.proven_s > limit_s if limit_s else self.failed > 0
 
     def partial(self, min_bursts: int = MIN_BURSTS) -> PartialOutage:
-        """Return the longest partial outage, if it is longer than any window.
+        """Return the longest partial outage, or `NO_PARTIAL_OUTAGE` if none is longer than the longest window.
 
-        It needs `min_bursts` runs of failures, or two if most of its calls have failed.
+        A partial outage is a series of two or more windows that follow each other closely (see `is_relapse`). With at
+        least `min_bursts` runs of failures, `MIN_FAILED_FRACTION` of its calls must have failed. With fewer runs,
+        `MAJORITY_FAILED_FRACTION` of them must have failed.
         """
         longest = NO_PARTIAL_OUTAGE
-        first, bursts, failed = None, 0, 0
-        for previous, window in pairwise(self.windows if self.has_partial else ()):
-            if not is_relapse(window.start - previous.last_failed, window.position.start - previous.position.end + 1):
+        if not self.has_partial:
+            return longest
+        first = None  # the first window of the current series
+        bursts = failed = 0
+        for previous, window in pairwise(self.windows):
+            seconds_apart = window.start - previous.last_failed
+            calls_apart = window.position.start - previous.position.end + 1
+            if not is_relapse(seconds_apart, calls_apart):
                 first = None
                 continue
             if first is None:
                 first, bursts, failed = previous, previous.bursts, previous.failed
-            # Each window may be the last, so that a sparse tail does not dilute the share.
-            bursts, failed = bursts + window.bursts, failed + window.failed
+            # Try each window as the end of the outage, so that a few late failures don't dilute the share.
+            bursts += window.bursts
+            failed += window.failed
             share = failed / max(failed, round(window.position.end - first.position.start, 3))
             required_share = MIN_FAILED_FRACTION if bursts >= min_bursts else MAJORITY_FAILED_FRACTION
             end = min(window.last_failed, window.start + window.at_least)
@@ -176,14 +185,14 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def is_relapse(seconds: float, calls: float) -> bool:
-    """Return whether two failures that are so far apart, in time and in order, belong to one partial outage."""
+    """Return whether two failures that are `seconds` and `calls` apart belong to the same partial outage."""
     return seconds <= model.EPISODE_GAP_S or calls <= 1 / MIN_FAILED_FRACTION
 
 
 def merge_intervals(intervals: Iterable[Interval]) -> list[Interval]:
     """Return the intervals sorted by start, with overlapping ones merged."""
     result: list[Interval] = []
-    for interval in sorted(intervals, key=lambda i: i.start):
+    for interval in sorted(intervals, key=lambda period: period.start):
         if result and interval.start <= result[-1].end:
             result[-1] = Interval(result[-1].start, max(result[-1].end, interval.end))
         elif interval.length > 0:
@@ -197,10 +206,10 @@ def find_stalls(targets: Iterable[Sequence[Sample]]) -> list[Interval]:
     `targets` has one sequence of samples for each target.
     """
     return merge_intervals(
-        Interval(s.scheduled, s.start)
+        Interval(sample.scheduled, sample.start)
         for samples in targets
-        for s in samples
-        if s.start - s.scheduled > STALL_THRESHOLD_S or s.outcome is Outcome.SKIPPED
+        for sample in samples
+        if sample.start - sample.scheduled > STALL_THRESHOLD_S or sample.outcome is Outcome.SKIPPED
     )
 
 
@@ -215,8 +224,8 @@ def possible_outages(samples: Sequence[Sample], windows: Iterable[Window]) -> li
     It runs from when the last successful probe before the window was sent until the first one after it finished. A
     success only shows that the target was healthy at some moment during the probe.
     """
-    successes = [s for s in samples if s.ok]
-    due = [s.scheduled for s in successes]
+    successes = [sample for sample in samples if sample.ok]
+    due = [sample.scheduled for sample in successes]
     intervals = []
     for window in windows:
         before = bisect_left(due, window.start) - 1
@@ -267,8 +276,9 @@ class _UnhealthyPeriod:
         self.end = self.at_most = 0.0
 
     def add_failure(self, call: Call, position: float, success_threshold: int) -> None:
+        """Add a failed call. `position` is its number among all calls that were due."""
         if self.successes and self.positions and round(position - self.positions[-1]) > success_threshold:
-            self.failed.append([])  # with the missing probes, the successes may have been enough
+            self.failed.append([])  # probes are missing, so the target may have recovered since the last failure
         self.bursts += bool(self.successes) or not self.positions
         self.failed[-1].append(call)
         self.positions.append(position)
@@ -289,9 +299,10 @@ class _UnhealthyPeriod:
         """Return the outage window of a period that has failures."""
         parts = [part for part in self.failed if part]
         start = parts[0][0].due
-        if isinstance(parts[0][0], Sample):
-            at_least, end = max(part[-1].start - part[0].start for part in parts), self.end
-        else:
+        if isinstance(parts[0][0], Sample):  # a prober keeps sending, so only the start times of failures are proof
+            at_least = max(part[-1].start - part[0].start for part in parts)
+            end = self.end
+        else:  # this client may wait for each response, so the time that it waited counts as failing
             end = max(call.end for call in parts[0])
             at_least = end - start
         duration = end - start - sum(hole.length for hole in self.holes if hole.start > start)

@@ -35,12 +35,16 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
     uids: Collection[str] = ()
     namespace: str = ""  # set if all of them are in one namespace, so that no cluster-wide list is needed
     max_pods: float = math.inf  # the fault picks at most this many of them
-    scaled_down_by: int = 0  # so many of `max_pods` are removed once, whereas a rollout goes on to the next ones
+    # How many of `max_pods` a scale-down removes. They are removed only once, whereas a rollout moves on to other pods.
+    scaled_down_by: int = 0
     max_nodes: float = math.inf  # the fault picks at most this many of `nodes`
     budgets: Sequence[PodDisruptionBudget] = ()  # honoured, because the pods are evicted
 
     def remaining(self, pods: Iterable[Pod]) -> Footprint:
-        """Return this footprint less the pods that its scale-down has removed, given the namespace's current `pods`."""
+        """Return this footprint with `max_pods` reduced by the pods that its scale-down has already removed.
+
+        `pods` are the current pods of the namespace.
+        """
         left = sum(self.includes(pod) and not pod.metadata.deletion_timestamp for pod in pods)
         removed = min(self.scaled_down_by, max(len(self.uids) - left, 0))
         return msgspec.structs.replace(self, max_pods=self.max_pods - removed)
@@ -60,16 +64,17 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
         return self.includes(pod) and self.max_pods >= len(self.uids)
 
     def covers_with(self, others: Sequence[Footprint], pods: Sequence[Pod]) -> bool:
-        """Return whether all of `pods` can be unavailable at once while the faults with the `others` are in place.
+        """Return whether all of `pods` can be unavailable at once, if the faults `others` are in place too.
 
-        No budget counts where several faults hit the pods: it takes a pod for healthy as long as that is Ready.
+        PodDisruptionBudgets are ignored if several faults hit these pods. A budget counts a pod as healthy as long as
+        the pod is Ready, even if another fault has broken it.
         """
         overlapping = [other for other in others if any(map(other.includes, pods))]
         if not overlapping or not any(map(self.includes, pods)):
             return self.covers(pods)
         together = [self, *overlapping]
-        most = sum(min(each.max_pods, sum(map(each.includes, pods))) for each in together)
-        return most >= len(pods) and all(any(each.includes(pod) for each in together) for pod in pods)
+        most = sum(min(footprint.max_pods, sum(map(footprint.includes, pods))) for footprint in together)
+        return most >= len(pods) and all(any(footprint.includes(pod) for footprint in together) for pod in pods)
 
     def covers_nodes(self, names: Collection[str]) -> bool:
         """Return whether all of the named nodes can be hit at once."""
@@ -118,6 +123,7 @@ def read_pods(rest: Rest, namespace: str) -> list[Pod]:
 
 
 def _read_slices(rest: Rest, namespace: str, confined: bool) -> list[EndpointSlice]:
+    """Return the EndpointSlices of all namespaces if possible, and otherwise those of `namespace`."""
     if not (namespace and confined):
         try:
             return rest.items("/apis/discovery.k8s.io/v1/endpointslices", EndpointSlice, timeout_s=LIST_TIMEOUT_S)
@@ -135,7 +141,7 @@ def affected(
     others: Sequence[Footprint] = (),
     under_test: Collection[str] = (),
 ) -> list[AffectedService]:
-    """Return the services whose Ready pods, or those of one of its ports, are all covered by one of `footprints`.
+    """Return the services that one of `footprints` would leave without a Ready pod, on any one of their ports.
 
     A service that has no Ready pod now is left out, because the fault takes nothing from it. `others` are the
     footprints of the faults that are in place at the same time. A workload `under_test`, such as
@@ -162,6 +168,7 @@ _Groups = dict[_Key, list[Pod]]
 
 
 def _pods_by_service_port(ready: Sequence[Pod], slices: Iterable[EndpointSlice]) -> list[tuple[_Key, list[Pod]]]:
+    """Return the Ready pods behind each port of each Service. A Service appears once for each port."""
     by_name = {(pod.namespace, pod.name): pod for pod in ready}
     by_address = {pod.status.pod_ip: pod for pod in ready}
     groups: dict[tuple[_Key, str], dict[str, Pod]] = defaultdict(dict)
@@ -181,6 +188,7 @@ def _pods_by_service_port(ready: Sequence[Pod], slices: Iterable[EndpointSlice])
 
 
 def _pods_by_workload(ready: Sequence[Pod], under_test: Collection[str]) -> _Groups:
+    """Group the Ready pods by workload. A pod without an owner is its own group, unless it is Evenkeel's."""
     groups: _Groups = defaultdict(list)
     for pod in ready:
         owner = pod.controller
@@ -196,5 +204,6 @@ def _pods_by_workload(ready: Sequence[Pod], under_test: Collection[str]) -> _Gro
 
 
 def _keeps_one(budget: PodDisruptionBudget, pods: Sequence[Pod]) -> bool:
+    """Return whether the budget would refuse to evict at least one of `pods`."""
     selected = sum(pod.namespace == budget.namespace and matches(budget.spec.selector, pod.labels) for pod in pods)
     return budget.status is not None and selected > budget.status.disruptions_allowed

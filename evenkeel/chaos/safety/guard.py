@@ -26,7 +26,7 @@ TIMEOUT_VARIABLE = "EVENKEEL_WATCHDOG_S"  # seconds without a heartbeat until th
 DEFAULT_TIMEOUT_S = "30"
 START_TIMEOUT_S = 20.0
 RESPONSE_TIMEOUT_S = 30.0  # includes loading the rollback actions on a machine that a fault keeps busy
-MAX_RESPONSE_AGE_S = 1.0  # a slower response may predate a pause, so the request is repeated
+MAX_RESPONSE_AGE_S = 1.0  # after a slower response the request is repeated, as this process may have been paused
 
 
 class GuardError(Exception):

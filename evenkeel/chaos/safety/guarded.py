@@ -67,5 +67,8 @@ class _Guarded:
 
 
 def guarded(cluster: Cluster, check: PermissionCheck, around: ChangeContext = nullcontext) -> Cluster:
-    """Return a proxy for `cluster` that calls `check` before each disruptive method, both within `around`."""
+    """Return a proxy for `cluster` that calls `check` before each disruptive method.
+
+    The check and the method both run inside the context manager that `around` returns.
+    """
     return cast(Cluster, _Guarded(cluster, check, around))

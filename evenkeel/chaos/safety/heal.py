@@ -27,7 +27,7 @@ class HealResult(msgspec.Struct, frozen=True, kw_only=True):
 
     undone: list[str]
     failed: list[str]
-    incomplete: list[str] = []  # what the `undone` ones have left for the user
+    incomplete: list[str] = []  # for rollbacks in `undone` that could not restore everything: what is left to do
 
 
 def preload(entries: Iterable[Entry], open_cluster: ClusterOpener = reopen) -> None:

@@ -1,7 +1,8 @@
 """The rollback journal: each change's rollback is written to disk before the change is made.
 
-The file has JSON lines, which are appended and fsynced: the processes that use it, an entry before each change, and a
-record after its rollback. A line truncated by a crash is ignored: `record` had not returned, so its change never began.
+The file consists of JSON lines, which are appended and fsynced. There is a line for each process that uses the journal,
+a line before each change, and a line after each rollback. A line that a crash has truncated is ignored. That is safe,
+because `record` had not returned, so the change had not begun.
 
 If the journal is deleted while a process that has read it still runs, that process rewrites it from memory.
 

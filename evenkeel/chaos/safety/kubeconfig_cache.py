@@ -1,4 +1,4 @@
-"""Keeps access to a cluster in memory: a kubeconfig may be moved, edited or deleted before the rollback."""
+"""Keeps a copy of a cluster's kubeconfig in memory, because the file may be edited or deleted before the rollback."""
 
 from __future__ import annotations
 
@@ -33,6 +33,11 @@ class KubeconfigCache:
 
 
 def _copy(path: Path, context: str | None, impersonated_user: str) -> bytes | None:
+    """Return a self-contained copy of the kubeconfig's context, or None if the context can't be trusted any more.
+
+    That is the case if one of the kubeconfig's files is missing, if the context can't be read, or if it impersonates
+    another user than `impersonated_user`.
+    """
     if kubeconfig.absolute(path) != path:  # without one of its files, a name may stand for another user
         return None
     try:

@@ -86,8 +86,9 @@ class RunLease:
         self._ended.set()
 
     def renew(self) -> bool:
-        """Renew the Lease, and return False if another run now holds it. API errors are ignored: a fault may cause
-        them.
+        """Renew the Lease, and return False if another run now holds it.
+
+        API errors are ignored, because a fault may cause them.
         """
         try:
             lease = self._rest.get(self._path, VersionedLease, timeout_s=2.0)
@@ -139,14 +140,10 @@ def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:
     """
     duration = lease.spec.lease_duration_seconds or DURATION_S
     if abs(_age_s(lease)) >= duration:
+        path = resource_path(_LEASES, lease.namespace or NAMESPACE, LEASE_NAME)
         for _ in attempts(EXPIRY_CONFIRMATION_S, POLL_INTERVAL_S):
-            if (
-                rest.get(
-                    resource_path(_LEASES, lease.namespace or NAMESPACE, LEASE_NAME), VersionedLease
-                ).spec.renew_time
-                != lease.spec.renew_time
-            ):
-                break
+            if rest.get(path, VersionedLease).spec.renew_time != lease.spec.renew_time:
+                break  # the holder has renewed it, so the holder is alive
         else:
             return
     since = (lease.spec.acquire_time or lease.spec.renew_time or "an unknown time").partition(".")[0]
@@ -164,9 +161,11 @@ def refuse_if_busy(rest: Rest, namespace: str = NAMESPACE) -> None:
 
 
 def refuse_if_overlapping(rest: Rest, namespace: str) -> None:
-    """Keep cluster-wide runs and runs in one namespace apart, if this account may list the Leases of all namespaces.
+    """Refuse to run a cluster-wide run and a run that is confined to a namespace at the same time.
 
-    `namespace` is where this run has its own Lease.
+    The two keep their Leases in different namespaces, so acquiring one Lease does not exclude the other run.
+    `namespace` is where this run has its own Lease. The check is skipped if this account may not list the Leases of all
+    namespaces.
 
     Raises:
         LeaseBusyError: A run of the other sort is in progress.

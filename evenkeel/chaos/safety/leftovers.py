@@ -85,32 +85,32 @@ def find(paths: Iterable[Path]) -> list[Leftover]:
             clusters = [record.cluster for record in opened] + [entry.rollback.cluster for entry in pending]
             alive = {record.role: record for record in reversed(opened) if record.process.alive}
             elsewhere = [record for record in reversed(opened) if not record.process.on_this_host]
+            live_owner = alive.get(RUNNER_ROLE) or alive.get(WATCHDOG_ROLLBACK_ROLE) or alive.get(WATCHDOG_ROLE)
             leftovers.append(
                 Leftover(
                     journal=journal.path,
                     changes=[entry.rollback.text for entry in pending],
                     cluster=next(filter(None, clusters), {}),
-                    owner=alive.get(RUNNER_ROLE)
-                    or alive.get(WATCHDOG_ROLLBACK_ROLE)
-                    or alive.get(WATCHDOG_ROLE)
-                    or next(iter(elsewhere), None),
+                    owner=live_owner or next(iter(elsewhere), None),
                 )
             )
     return leftovers
 
 
 def for_cluster(leftovers: Iterable[Leftover], cluster: Cluster) -> list[Leftover]:
-    """Return the leftovers of `cluster`. A journal without a cluster identity is matched by kubeconfig and context."""
+    """Return the leftovers that belong to `cluster`.
+
+    A journal is matched by the cluster's identity. If it has none, it is matched by provider, kubeconfig and context.
+    """
     reference = cluster.reference()
     names = ("provider", "kubeconfig", "context")
-    return [
-        leftover
-        for leftover in leftovers
-        if (leftover.cluster.get("identity") or "?") == reference.get("identity")
-        or (
-            "identity" not in leftover.cluster and all(leftover.cluster.get(key) == reference.get(key) for key in names)
-        )
-    ]
+
+    def is_this_cluster(recorded: dict[str, str]) -> bool:
+        if (recorded.get("identity") or "?") == reference.get("identity"):  # "?" keeps two unknowns from matching
+            return True
+        return "identity" not in recorded and all(recorded.get(key) == reference.get(key) for key in names)
+
+    return [leftover for leftover in leftovers if is_this_cluster(leftover.cluster)]
 
 
 def roll_back(leftover: Leftover, timeout_s: float, *, take_over: bool = False) -> Outcome:
@@ -183,6 +183,7 @@ def dismiss(paths: Sequence[Path], ids: Iterable[str], reason: str) -> list[Outc
 
 
 def _entries(paths: Sequence[Path], id_: str) -> list[tuple[Path, Entry]]:
+    """Return the journal entries that RUN or RUN:ENTRY names, with their journal's path. Raises `ValueError`."""
     run, colon, number = id_.partition(":")
     journals = [Journal(path) for path in paths if path.stem == run]
     entries = [

@@ -54,7 +54,10 @@ def evaluate(condition: Condition) -> Trigger | None:
 
 
 class Monitor:
-    """Watches the stop conditions of a block and of those within it. `trigger` is the first one that triggered."""
+    """Watches the stop conditions of a fault, and of any faults that are nested in it.
+
+    `trigger` is the first condition that triggered, or None.
+    """
 
     def __init__(self) -> None:
         self.trigger: Trigger | None = None
@@ -66,7 +69,10 @@ class Monitor:
 
     @contextmanager
     def interrupting(self) -> Iterator[None]:
-        """Raise `Stopped` in this thread when a condition triggers, if it is the main one. Others must call `check`."""
+        """Within the block, raise `Stopped` in the calling thread as soon as a condition triggers.
+
+        This uses a signal, so it works only in the main thread. Any other thread must call `check` instead.
+        """
         if threading.current_thread() is not threading.main_thread():
             yield
             return
@@ -80,7 +86,10 @@ class Monitor:
 
     @contextmanager
     def watching(self, conditions: Sequence[Condition], roll_back: Callable[[], None]) -> Iterator[None]:
-        """Evaluate `conditions` repeatedly. If the watch outlasts a trigger, another thread calls `roll_back`."""
+        """Evaluate `conditions` repeatedly in the background until the block ends.
+
+        If a condition triggers and the block is still running `GRACE_PERIOD_S` later, another thread calls `roll_back`.
+        """
         ended = threading.Event()
         self._watches.append(None)
         try:
@@ -117,6 +126,7 @@ class Monitor:
             yield
 
     def _watch(self, condition: Condition, ended: threading.Event, roll_back: Callable[[], None]) -> None:
+        """Poll one condition. Once it triggers, keep signalling the main thread until all watches have ended."""
         while (trigger := evaluate(condition)) is None:
             if ended.wait(POLL_S):
                 return
@@ -133,6 +143,7 @@ class Monitor:
         fallback.cancel()
 
     def _interrupt(self, *_: object) -> None:
+        """Handle `STOP_SIGNAL`: raise `Stopped` once after a trigger, unless an `uninterrupted` block is open."""
         if self._may_interrupt and self._watches and self.trigger is not None and not self._protected:
             self._may_interrupt = False  # only once: clean-up on the way out must not be interrupted
             self.check()

@@ -1,8 +1,8 @@
-"""Keeps a pod from running beside its successor, when the two would share a volume or an identity.
+"""Prevents a deleted pod from running at the same time as its replacement, if they share a volume or an identity.
 
-A deletion with a grace period of zero removes the pod's object at once, while its processes run for two more seconds.
-With any longer period, the object stays until the kubelet has seen them end, and a StatefulSet waits for that. A
-ReplicaSet never waits, so that overlap can only be announced.
+A deletion with a grace period of zero removes the Pod object at once, while its processes run for two more seconds.
+With any longer grace period, the object stays until the kubelet has seen the processes end, and a StatefulSet waits for
+that. A ReplicaSet never waits, so for its pods Evenkeel can only warn about the overlap.
 
 Source: Kubernetes documentation, "Force Delete StatefulSet Pods", and "Deployments" on the strategy Recreate.
 """
@@ -17,11 +17,15 @@ from evenkeel.kube.rest import Rest, resource_path
 
 MIN_SAFE_GRACE_S = 1
 _REPLACE_AT_ONCE = ("ReplicaSet", "ReplicationController", "Job")  # without waiting for a terminating pod
-_WITHOUT_IDENTITY = (*_REPLACE_AT_ONCE, "DaemonSet")  # an operator may give its pods one, as a StatefulSet does
+# Any other owner is assumed to give its pods a stable identity, because an operator may do so like a StatefulSet.
+_WITHOUT_IDENTITY = (*_REPLACE_AT_ONCE, "DaemonSet")
 
 
 def shared_with_successor(pod: Pod) -> list[str]:
-    """Return what both `pod` and its successor would use, such as "claim data-db-0"; nothing for a stateless pod."""
+    """Return the volumes and identity that `pod` would share with its replacement.
+
+    An item is a description such as "claim data-db-0". The list is empty for a stateless pod.
+    """
     owner = pod.controller
     if owner is None or owner.kind in _WITHOUT_IDENTITY:
         return _written_volumes(pod)
@@ -45,9 +49,10 @@ def delete_pod(rest: Rest, pod: Pod, *, kill: bool = False, missing_ok: bool = T
 
 
 def after_any_deletion(victims: Iterable[Pod], pods: Sequence[Pod]) -> list[str]:
-    """Describe each of `victims` whose volume gets a second writer even with `delete_pod`.
+    """Return a warning for each of `victims` whose replacement may write to its volume before it has stopped.
 
-    `pods` include the victims and their siblings. A volume that several replicas write to already is meant for that.
+    Even `delete_pod` can't prevent this, because the pod's controller does not wait. `pods` include the victims and
+    their siblings. A volume that several replicas already write to is left out, because it is meant to be shared.
     """
     writers = Counter((_owner(pod), volume) for pod in pods if pod.ready for volume in _written_volumes(pod))
     overlaps = []
@@ -63,7 +68,10 @@ def after_any_deletion(victims: Iterable[Pod], pods: Sequence[Pod]) -> list[str]
 
 
 def without_grace_period(victims: Iterable[Pod]) -> list[str]:
-    """Describe each of `victims` that Kubernetes itself force-deletes, as in a rollout or after a node failure."""
+    """Return a warning for each of `victims` that shares state with its replacement and has no grace period.
+
+    Kubernetes itself force-deletes such a pod, for example in a rollout or after a node failure.
+    """
     return [
         f"Pod {pod.namespace}/{pod.name} and its replacement may both use {', '.join(shared)} if Kubernetes deletes "
         "it, because its terminationGracePeriodSeconds is 0"
@@ -77,7 +85,10 @@ def _owner(pod: Pod) -> tuple[str, str]:
 
 
 def _written_volumes(pod: Pod) -> list[str]:
-    """Describe the volumes that outlast the pod and are not read-only. One without a mount may be a block device."""
+    """Describe the volumes that outlast the pod and are not read-only.
+
+    A volume without a mount is included, because it may be used as a block device.
+    """
     mounts = [mount for _, container in pod.spec.all_containers for mount in container.volume_mounts or ()]
     read_only = {mount.name for mount in mounts} - {mount.name for mount in mounts if not mount.read_only}
     described = (_describe_lasting(pod, volume) for volume in pod.spec.volumes or () if volume.name not in read_only)
@@ -85,6 +96,7 @@ def _written_volumes(pod: Pod) -> list[str]:
 
 
 def _describe_lasting(pod: Pod, volume: Volume) -> str:
+    """Describe a volume that outlasts the pod. Return an empty string for other volumes and read-only claims."""
     if (claim := volume.persistent_volume_claim) is not None:
         return "" if claim.read_only else f"claim {claim.claim_name}"
     if volume.host_path is not None:

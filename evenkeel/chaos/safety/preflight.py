@@ -1,5 +1,7 @@
-"""Checks whether an experiment may start. Each check is a pure function of what was read; each refusal names the
-object, the value seen and what to do next.
+"""Checks whether an experiment may start.
+
+The `require_…` functions return a list of refusals, which is empty if the check passes. Each refusal names the object,
+the observed value and what to do next.
 """
 
 from __future__ import annotations
@@ -107,7 +109,7 @@ class ClusterState(msgspec.Struct, kw_only=True):
 
     def component(self, name: str) -> list[Pod]:
         """Return the pods of one control-plane component."""
-        return [p for p in self.control_plane if p.labels.get("component") == name]
+        return [pod for pod in self.control_plane if pod.labels.get("component") == name]
 
 
 def _failed(item: _NodeOrPod) -> _NodeOrPod:
@@ -146,7 +148,14 @@ def wait_until_healthy(read: Callable[[], ClusterState], timeout_s: float) -> li
 
 def _not_ready(conditions: Iterable[base.Condition | Condition] | None) -> str:
     """Return "not Ready" with the transition time, which distinguishes a stale response from a second failure."""
-    since = next((c.last_transition_time for c in conditions or () if c.type == "Ready" and c.status != "True"), None)
+    since = next(
+        (
+            condition.last_transition_time
+            for condition in conditions or ()
+            if condition.type == "Ready" and condition.status != "True"
+        ),
+        None,
+    )
     return f"not Ready since {since}" if since else "not Ready"
 
 
@@ -164,7 +173,10 @@ def require_etcd_quorum(cluster_state: ClusterState, lost: Iterable[str]) -> lis
 
 
 def require_surviving_nodes(cluster_state: ClusterState, lost: Iterable[str], least: int = 1) -> list[Refusal]:
-    """Return a refusal for each affected node role that would keep fewer than `least` Ready nodes without `lost`."""
+    """Return a refusal if losing the nodes `lost` would leave fewer than `least` Ready nodes of their role.
+
+    Workers and control-plane nodes are counted separately.
+    """
     gone = set(lost)
     refusals: list[Refusal] = []
     for role in {node.control_plane for node in cluster_state.nodes if node.name in gone}:
@@ -181,7 +193,7 @@ def budget_violations(read_budgets: Sequence[PodDisruptionBudget], pods: Sequenc
     """Return a refusal for each PodDisruptionBudget that does not allow the disruption of `pods`."""
     refusals = []
     for budget in read_budgets:
-        hit = sum(p.namespace == budget.namespace and matches(budget.spec.selector, p.labels) for p in pods)
+        hit = sum(pod.namespace == budget.namespace and matches(budget.spec.selector, pod.labels) for pod in pods)
         allowed = budget.status.disruptions_allowed if budget.status else 0
         if hit > allowed:
             observed = f"allows {allowed} disruption(s), but this fault disrupts {hit} of its pods"

@@ -89,7 +89,10 @@ def _boot() -> str:
 
 
 def context_switches(pid: int) -> int:
-    """Return the context switches of all threads of a process, or 0 if it is gone. It has not run while they stay."""
+    """Return the total context switches of all threads of a process, or 0 if the process is gone.
+
+    If two calls return the same number, the process has not run between them.
+    """
     count = 0
     with suppress(psutil.NoSuchProcess):
         # Linux counts them for each thread, macOS for the whole process.
@@ -127,7 +130,8 @@ def kill_marked(variable: str, token: str, timeout_s: float = TERMINATION_GRACE_
                     marked |= {process, *process.children(recursive=True)}
         if not marked:
             return True
-        for stop_signal in (signal.SIGSTOP, signal.SIGKILL):  # a shell that saw its child die would run the next line
+        # Stop all of them before killing any, because a shell that sees its child die would run its next command.
+        for stop_signal in (signal.SIGSTOP, signal.SIGKILL):
             for process in marked:
                 with suppress(psutil.Error):
                     process.send_signal(stop_signal)

@@ -24,12 +24,8 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
 
 COMPARISON_OPERATORS = ("==", "!=", "<", "<=", ">", ">=")
-VALUE_IGNORING_FUNCTION_PREFIXES = (
-    "absent",
-    "count",
-    "group",
-    "present",
-)  # prefixes of the functions that ignore the values of series
+# The prefixes of the functions that ignore the values of series.
+VALUE_IGNORING_FUNCTION_PREFIXES = ("absent", "count", "group", "present")
 _TOKEN = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#.*""")  # a string or a comment
 _PLACEHOLDER = re.compile(r'"s(\d+)"')
 
@@ -58,7 +54,7 @@ def expression_holds(prometheus: Prometheus, query: str) -> str:
     if values:
         return f"its value is {join_truncated([f'{value:g}' for value in values])}"
     for text in inputs or ():
-        _values(prometheus, _with_literals(text, query))
+        _values(prometheus, _with_literals(text, query))  # raises if the result was empty for lack of data
     return ""
 
 
@@ -103,13 +99,18 @@ def current_selectors(query: str) -> list[str]:
 
 
 def _parse(query: str) -> Expr:
-    """The parser prints strings without their escapes, so it only sees numbered placeholders."""
+    """Parse `query` with each string literal replaced by a numbered placeholder, and without comments.
+
+    The parser loses the escapes of a string when it prints an expression. `_with_literals` puts the original strings
+    back into printed parts of the query.
+    """
     parse(query)  # reports a syntax error in the user's own words
     literals = _TOKEN.findall(query)
     return parse(_TOKEN.sub(lambda token: _placeholder(token[0], literals), query))
 
 
 def _with_literals(part: str, query: str) -> str:
+    """Replace the placeholders in `part`, a printed part of `_parse(query)`, with the query's own strings."""
     literals: list[str] = _TOKEN.findall(query)
     return _PLACEHOLDER.sub(lambda number: literals[int(number[1])], part)
 
@@ -119,6 +120,7 @@ def _placeholder(token: str, literals: list[str]) -> str:
 
 
 def _values(prometheus: Prometheus, query: str) -> list[float]:
+    """Return the current values of `query`, without NaN. Raises `PrometheusError` if there are none."""
     values = [sample.value for sample in prometheus.instant(query) if not math.isnan(sample.value)]
     if not values:
         raise PrometheusError(
@@ -128,7 +130,11 @@ def _values(prometheus: Prometheus, query: str) -> list[float]:
 
 
 def _filter_inputs(expression: Expr) -> list[str] | None:
-    """Return the queries that must have data if `expression` is a filter, or None if it computes a value."""
+    """Return the subqueries that must have data if `expression` is a filter, or None if it computes a value.
+
+    A filter, such as `errors > 5`, returns series only while its condition holds. Its empty result means that the
+    condition is false only if these subqueries have data.
+    """
     if isinstance(expression, ParenExpr):
         return _filter_inputs(expression.expr)
     if _is_absent(expression):
@@ -152,6 +158,7 @@ def _filter_inputs(expression: Expr) -> list[str] | None:
 
 
 def _comparison_inputs(comparison: BinaryExpr) -> list[str]:
+    """Return the queries that must have data for a comparison: its operands, and its variant with `bool`."""
     operands = [comparison.lhs, comparison.rhs]
     if any(map(_is_absent, operands)):
         return []

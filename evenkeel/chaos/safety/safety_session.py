@@ -84,11 +84,13 @@ class SafetySession:
 
     @contextmanager
     def holding(self, rollbacks: Iterable[Rollback]) -> Iterator[None]:
-        """Record rollbacks that the experiments within a `with` statement leave alone, and run them at its end.
+        """Record `rollbacks` in the journal, and run them when the `with` statement ends.
 
-        One that fails is left to the next clean-up. Raises `JournalError`.
+        This is for objects that outlast an experiment, such as probe pods: `clean_up` skips these rollbacks within the
+        statement. A rollback that fails is left to the next clean-up. Raises `JournalError` if the journal can't be
+        written.
         """
-        held = frozenset(self.journal.record("", each) for each in rollbacks)
+        held = frozenset(self.journal.record("", cleanup) for cleanup in rollbacks)
         self._shared |= held
         try:
             yield
@@ -101,7 +103,8 @@ class SafetySession:
         """Roll back the changes of one experiment. The shared namespace and Lease stay, and the entries in `keep`."""
         result = heal(self.journal, RUNNER_ROLE, timeout_s=timeout_s, keep=self._shared | keep)
         if self.lease.taken:
-            self.lease.renew()  # audits come next, and a Lease that nobody could renew for a while is a finding
+            # The fault may have blocked renewals. Renew now, or the audits that run next would report a stale Lease.
+            self.lease.renew()
         return result
 
     def end(self) -> None:
@@ -131,7 +134,7 @@ _sessions: dict[tuple[str, ...], SafetySession] = {}
 
 
 def holds_lease(cluster: Cluster) -> bool:
-    """Return whether this process has begun a run on the cluster, at whose end its namespaces are removed."""
+    """Return whether this process has acquired the cluster's run Lease, and has not yet ended that run."""
     session = _sessions.get(cluster_key(cluster))
     return session is not None and bool(session.lease.taken)
 
@@ -167,7 +170,8 @@ def _stop_watchdogs() -> None:
 
 def cluster_key(cluster: Cluster) -> tuple[str, ...]:
     """Return a value that is the same each time that a run opens its cluster."""
-    reference = cluster.reference()  # it also has what is learned of the nodes later
+    # Only some of its fields are used, because details of the nodes are added to the reference later.
+    reference = cluster.reference()
     return (
         reference["provider"],
         reference["kubeconfig"],

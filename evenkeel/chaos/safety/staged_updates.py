@@ -1,4 +1,6 @@
-"""Finds the pods whose deletion would release somebody's update, which no rollback could take back.
+"""Finds the pods whose deletion would start an update that the strategy OnDelete is holding back.
+
+The replacement of such a pod would run the new revision, and Evenkeel's rollback could not revert that.
 
 Source: Kubernetes documentation, "StatefulSets", section "Update strategies".
 """

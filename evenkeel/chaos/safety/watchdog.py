@@ -59,9 +59,8 @@ class Watchdog:
         self._last_heartbeat = since_boot_s()
         self._last_poll = time.monotonic()
         self._intervened = False  # something was undone since the experiment began
-        self._switches: int | None = (
-            None  # the runner's context switches at the rollback; None while faults are in place
-        )
+        # The runner's context switches at the last rollback, or None if the runner has sent a message since then.
+        self._switches: int | None = None
         self._preloaded: set[int] = set()
         self._partial_line = b""  # the start of a line that has not fully arrived
         self.open_cluster = KubeconfigCache()

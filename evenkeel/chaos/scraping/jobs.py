@@ -40,7 +40,11 @@ class Job:
     settings: Mapping[str, Any] = field(repr=False)
 
     def configuration(self, discovery: Sequence[Mapping[str, Any]], networks: Collection[str]) -> dict[str, Any]:
-        """Return its entry of `scrape_configs`. Whatever its rules say, it reaches only addresses in the `networks`."""
+        """Return the job's entry of Prometheus' `scrape_configs`.
+
+        A final relabeling rule drops every target outside the IPv4 `networks`, so that a monitor's own rules can't
+        direct Prometheus to another address.
+        """
         inside = "|".join(pattern for network in networks for pattern in _address_patterns(IPv4Network(network)))
         return {
             **self.settings,
@@ -109,6 +113,7 @@ def of_monitor(monitor: Monitor, name: str, read_secret: SecretReader) -> Job:
 
 
 def _selection(monitor: Monitor, kind: str) -> Iterator[Rule]:
+    """Yield the relabeling rules that implement the monitor's namespace selector and label selector."""
     if (namespaces := selected_namespaces(monitor)) is not None:
         yield _filter("keep", "namespace", _any_of(namespaces))
     for key, value in mapping(monitor.spec, "selector.matchLabels").items():
@@ -124,14 +129,17 @@ def _selection(monitor: Monitor, kind: str) -> Iterator[Rule]:
 
 
 def _port(endpoint: Mapping[str, Any], kind: str) -> Iterator[Rule]:
+    """Yield the relabeling rules that keep only the endpoint's port, and set the label `endpoint`."""
     key, port = endpoint_port(endpoint)
     if port:
         of_container = "pod_container_port_number" if port.isdigit() else "pod_container_port_name"
-        yield _filter("keep", "endpoint_port_name" if (kind, key) == ("service", "port") else of_container, port)
+        is_service_port = (kind, key) == ("service", "port")
+        yield _filter("keep", "endpoint_port_name" if is_service_port else of_container, port)
         yield _set("endpoint", port)
 
 
 def _labels(monitor: Monitor, kind: str) -> Iterator[Rule]:
+    """Yield the relabeling rules that set `service`, `container`, `job` and the monitor's target labels."""
     yield _copy("service_name", "service")
     yield _copy("pod_container_name", "container")
     yield from (_copy(f"service_label_{key}", key) for key in texts(monitor.spec, "targetLabels"))
@@ -142,6 +150,7 @@ def _labels(monitor: Monitor, kind: str) -> Iterator[Rule]:
 
 
 def _own_rules(endpoint: Mapping[str, Any], key: str) -> list[Rule]:
+    """Return the endpoint's own relabeling rules under `key`, with the field names that Prometheus uses."""
     renamed = {"sourceLabels": "source_labels", "targetLabel": "target_label"}
     return [{renamed.get(name, name): value for name, value in rule.items()} for rule in mappings(endpoint, key)]
 
@@ -157,6 +166,7 @@ def _credentials(endpoint: Mapping[str, Any], read_secret: SecretReader) -> dict
 
 
 def _address_patterns(network: IPv4Network) -> list[str]:
+    """Return regular expressions that together match the addresses of `network`."""
     if network.prefixlen > 24:
         return [re.escape(str(address)) for address in network]
     return [re.escape(str(subnet).removesuffix("0/24")) + r"\d+" for subnet in network.subnets(new_prefix=24)]

@@ -1,4 +1,4 @@
-"""Stands in for the Prometheus Operator on kind: it accepts the operator's objects, and configures Prometheus once."""
+"""Replaces the Prometheus Operator on kind: defines its CRDs, and configures Prometheus once from their objects."""
 
 from __future__ import annotations
 
@@ -35,13 +35,14 @@ REFUSED = "it refuses the settings; with --keep, the log of its container says w
 RELOAD_TIMEOUT_S = 10.0
 TARGETS_TIMEOUT_S = 30.0
 _KNOWN_ERROR = re.compile(r"HTTP status \d+|connection refused|connection reset|deadline exceeded|no route to host")
-"""Matches what may be shown of a scrape's error, the rest of which may quote its query or the response."""
+"""Matches the part of a scrape error that is safe to show. The rest may quote the URL's query or the response."""
 
 
 def definitions(documents: Sequence[Document]) -> list[dict[str, Any]]:
-    """Return CRDs without a schema for the `KINDS`, if the documents use any, but for those that they bring along.
+    """Return schemaless CRDs for the Prometheus Operator's `KINDS`, or an empty list if the documents use none.
 
-    Charts are rendered as if the cluster had these, so the documents include what depends on `.Capabilities`.
+    A CRD that is among the documents is left out. Charts are rendered as if the cluster had these CRDs, so the
+    documents include the objects that a chart creates only if `.Capabilities` lists them.
     """
     if not any(document.group == MONITORING and document.kind in KINDS for document in documents):
         return []
@@ -67,19 +68,22 @@ def _definition(name: str) -> dict[str, Any]:
 
 def define_kinds(cluster: Cluster, documents: Sequence[Document]) -> None:
     """Create the `definitions`, and wait until Helm can discover them. Raises `RestError`."""
-    rest, missing = Rest.for_cluster(cluster), definitions(documents)
+    rest = Rest.for_cluster(cluster)
+    missing = definitions(documents)
+    if not missing:
+        return
     for definition in missing:
         rest.post("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)
-    for _ in attempts(TARGETS_TIMEOUT_S, every_s=1.0) if missing else ():
+    for _ in attempts(TARGETS_TIMEOUT_S, every_s=1.0):
         if len(mappings(rest.find(f"/apis/{MONITORING}/v1", dict), "resources")) >= len(missing):
             time.sleep(PROPAGATION_S)
             return
 
 
 def start_scraping(cluster: Cluster) -> Iterator[str]:
-    """Let Prometheus scrape what is installed, and yield sentences on what it does and does not scrape.
+    """Configure Prometheus to scrape the installed application, and yield messages about what it scrapes.
 
-    A failure is only reported, because faults can be measured without these series.
+    A failure is yielded as a message and not raised, because faults can be measured without these series.
     """
     rest = Rest.for_cluster(cluster)
     try:
@@ -102,10 +106,13 @@ def start_scraping(cluster: Cluster) -> Iterator[str]:
 
 
 def _find_jobs(rest: Rest) -> tuple[list[Job], list[str]]:
+    """Return the scrape jobs for the cluster's annotations and monitors, and a message for each unusable endpoint."""
     found, problems = [], []
     for name in ("pod", "service"):
         objects = rest.items(f"/api/v1/{name}s", Object)
-        annotated = {item.namespace for item in objects if item.annotations.get(jobs.SCRAPE_ANNOTATION) == "true"}
+        annotated = {
+            resource.namespace for resource in objects if resource.annotations.get(jobs.SCRAPE_ANNOTATION) == "true"
+        }
         if namespaces := annotated - {"kube-system"}:
             found.append(jobs.of_annotations(name, namespaces))
     monitors: list[Monitor] = [
@@ -130,21 +137,26 @@ def _read_secret(rest: Rest, namespace: str, selector: Mapping[str, Any]) -> str
 
 
 def _load(server: Server, client: Prometheus, configurations: Sequence[Mapping[str, Any]]) -> list[str]:
-    """Load the jobs that Prometheus accepts, and return their names. One invalid job makes it refuse a whole file."""
+    """Load the jobs that Prometheus accepts, and return their names.
+
+    One invalid job makes Prometheus reject the whole configuration. In that case, the jobs are added one at a time.
+    """
 
     def accepts(tried: Sequence[Mapping[str, Any]]) -> bool:
         server.reload(tried)
         return any(tried[-1]["job_name"] in client.scrape_pools() for _ in attempts(RELOAD_TIMEOUT_S, every_s=0.5))
 
-    accepted = list(configurations) if accepts(configurations) else []
-    for job in () if accepted else configurations:
+    if accepts(configurations):
+        return [job["job_name"] for job in configurations]
+    accepted: list[Mapping[str, Any]] = []
+    for job in configurations:
         if accepts([*accepted, job]):
             accepted.append(job)
     return [job["job_name"] for job in accepted]
 
 
 def _first_scrapes(client: Prometheus, names: Sequence[str]) -> dict[str, list[dict[str, Any]]]:
-    """Wait until each job has targets, and they are up. Return the targets by job."""
+    """Wait up to `TARGETS_TIMEOUT_S` until each job has targets and all are up. Return the targets by job."""
     for _ in attempts(TARGETS_TIMEOUT_S, every_s=1.0):
         active = client.active_targets()
         by_job = {name: [target for target in active if target["scrapePool"] == name] for name in names}
@@ -154,6 +166,7 @@ def _first_scrapes(client: Prometheus, names: Sequence[str]) -> dict[str, list[d
 
 
 def _describe(by_job: Mapping[str, Sequence[Mapping[str, Any]]]) -> Iterator[str]:
+    """Yield messages about jobs without targets, targets that are down, working targets, and overlapping jobs."""
     jobs_by_url = defaultdict(set)
     for name, targets in by_job.items():
         if not targets:

@@ -1,9 +1,9 @@
-"""The functions that Chaos Toolkit calls.
+"""The functions that Chaos Toolkit calls when it runs one of Evenkeel's experiment files.
 
 The experiment files call `run_fault`, so that `chaos run experiments/pods/pod-kill.yaml` does what `prove --fault
-pod-kill` does. They also name this module as a Chaos Toolkit control. It refuses to run without permission, points the
-probes of the steady-state hypothesis at the cluster under test, and turns the verdict into an exit code, which is 0
-only for a pass.
+pod-kill` does. They also name this module as a Chaos Toolkit control. The control refuses to run without permission,
+points the probes of the steady-state hypothesis at the cluster under test (`hypothesis.py`), and turns the verdict into
+an exit code, which is 0 only for a pass. Read this file first, starting at `configure_control`.
 """
 
 from __future__ import annotations
@@ -50,7 +50,11 @@ def configure_control(experiment: dict[str, Any]) -> None:
 
 
 def _guard_method(document: dict[str, Any]) -> None:
-    """Replace a shipped action of chaostoolkit-kubernetes with its fault, which runs that action under the guard."""
+    """Replace the chaostoolkit-kubernetes actions of a shipped experiment with `run_fault`, in place.
+
+    The fault then runs the original action with Evenkeel's safety checks and rollback. Raises `ValueError` if the user
+    has added sections to a copy of the experiment.
+    """
     if (own := extension(document)) is None:
         return
     if sections := experiment_file.user_sections(document, catalogue.fault(own["arguments"]["fault"])):

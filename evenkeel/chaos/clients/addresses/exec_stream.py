@@ -1,4 +1,6 @@
-"""The standard input and output of a command in a pod, for asyncio. The official client's streams block.
+"""An asyncio client for the standard input and output of a command in a pod, as `kubectl exec` provides them.
+
+The official Kubernetes client is not used, because its streams block.
 
 Source: Kubernetes Enhancement Proposal 4006, "Transition from SPDY to WebSockets".
 """
@@ -22,12 +24,12 @@ CONNECT_TIMEOUT_S = 10.0
 
 
 class ExecStream:
-    """An open stream. Writing never waits, so the caller must limit what is under way."""
+    """An open exec stream. `write` buffers without a limit, so the caller must do its own flow control."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._reader, self._writer = reader, writer
         self._websocket = WSConnection(ConnectionType.CLIENT)
-        self._channel = b""  # of a message that has arrived in part
+        self._channel = b""  # the channel byte of a message that has only partly arrived
 
     def write(self, data: bytes | bytearray) -> None:
         """Send bytes to the command, unless the stream has ended."""

@@ -1,4 +1,7 @@
-"""The process that listens on the addresses. It reads a `Config` from each line of its input, and ends with that."""
+"""The forwarder process, which listens on one loopback port for each Service and passes connections to the relay.
+
+Each line of its standard input is a new `Config`. The process exits when its standard input is closed.
+"""
 
 from __future__ import annotations
 
@@ -19,8 +22,11 @@ from evenkeel.chaos.clients.addresses.link import MAX_CONNECTIONS, Connection, L
 from evenkeel.chaos.clients.addresses.messages import HEARTBEAT_S, LOOPBACK, Config, Configured, Connected
 from evenkeel.kube.connection.endpoint import Endpoint
 
-SILENT_S = 2.0  # after which another stream is opened, perhaps through another API server
-RETRY_S = 1.0  # attempts overlap, because one that a balancer has sent to a dead server hangs
+# If the relay is silent for this long, a new stream is opened, which may go through another API server.
+SILENT_S = 2.0
+# The interval between attempts to open a stream. An attempt does not wait for the previous one, which hangs if a load
+# balancer has sent it to a dead API server.
+RETRY_S = 1.0
 MAX_CONFIG_BYTES = 1 << 24
 
 
@@ -49,6 +55,7 @@ class Forwarder:
             linking.cancel()
 
     async def _apply(self, config: Config) -> None:
+        """Open a port for each new Service, and report all ports to the parent."""
         self._config = config
         for service in config.services - self._servers.keys():
             self._servers[service] = await asyncio.get_running_loop().create_server(
@@ -63,6 +70,7 @@ class Forwarder:
         return Connection(lambda: self._stream.link if self._stream else None, self._config.routes.get(service))
 
     async def _keep_link(self) -> None:
+        """Send a ping every `HEARTBEAT_S` seconds, and try to open a new stream whenever one is needed."""
         tried = -math.inf
         async with asyncio.TaskGroup() as attempts:
             while True:
@@ -75,13 +83,18 @@ class Forwarder:
                 await asyncio.sleep(HEARTBEAT_S)
 
     def _needs_stream(self, url: str) -> bool:
+        """Return whether `url` is the configured exec URL, and there is no responsive stream to it."""
         if not url or url != self._config.exec_url:
             return False
         stream = self._stream
         return stream is None or stream.url != url or time.monotonic() > stream.link.heard_at + SILENT_S
 
     async def _carry(self, api: Endpoint, url: str) -> None:
-        """Open a stream and, if it is still needed once the relay responds, use it until it ends or is replaced."""
+        """Open a stream to the relay, and receive its frames until the stream ends or is replaced.
+
+        Attempts overlap, so the new stream is discarded if another attempt has succeeded by the time the relay
+        responds.
+        """
         task = asyncio.current_task()
         assert task is not None
         try:
@@ -110,7 +123,7 @@ class Forwarder:
 
 
 def main() -> None:
-    """Run the forwarder, with a file for each connection that the relay can take."""
+    """Run the forwarder, after raising the limit of open files so that it can hold `MAX_CONNECTIONS` sockets."""
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     for files in (2 * MAX_CONNECTIONS, most_files):  # macOS refuses its own hard limit
         with suppress(ValueError, OSError):

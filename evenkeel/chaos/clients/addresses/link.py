@@ -20,14 +20,18 @@ from evenkeel.chaos.clients.addresses.exec_stream import ExecStream
 from evenkeel.chaos.clients.addresses.messages import HEADER, MAX_PAYLOAD, WINDOW, Frame
 
 MAX_CONNECTIONS = 4096  # as in relay.c
-HALF_CLOSED_S = 60.0  # of silence, after which the client is taken to be gone, as by Linux's tcp_fin_timeout
-AT_ONCE_S = 0.1  # a client that leaves this soon may not wait for a response, and so not see a refusal
-BARE_CONNECT_S = 1.0  # for a server to react to a client that has only connected
+# A connection whose client has stopped sending is reset after this long without data from the server. Linux's
+# tcp_fin_timeout has the same purpose.
+HALF_CLOSED_S = 60.0
+# A client that disconnects this soon may not be waiting for a response, so it would not notice a refused connection.
+AT_ONCE_S = 0.1
+# Replaces HALF_CLOSED_S for a client that connects and disconnects at once without sending anything.
+BARE_CONNECT_S = 1.0
 _RESET_ON_CLOSE = struct.pack("ii", 1, 0)
 
 
 def report(event: messages.Event) -> None:
-    """Tell the parent. The output is a file, so this never waits for it."""
+    """Send an event to the parent process. Standard output is a file, so writing never waits for the parent."""
     sys.stdout.buffer.write(msgspec.json.encode(event) + b"\n")
     sys.stdout.buffer.flush()
 
@@ -42,7 +46,7 @@ class Link:
         self._stream = stream
         self._numbers = itertools.count(1)
         self._input, self._output = bytearray(), bytearray()
-        self._pings: deque[float] = deque()  # when those were sent that have not returned
+        self._pings: deque[float] = deque()  # the send time of each unanswered ping
         self._carried = 0  # bytes, since `_counted_at`
         self._counted_at = time.monotonic()
 
@@ -53,7 +57,10 @@ class Link:
         return number
 
     def send(self, kind: Frame, number: int, payload: bytes = b"", *, size: int = 0) -> None:
-        """Send a frame. Those of one turn of the event loop share a message, which saves most of the path's work."""
+        """Queue a frame for the relay. `size` is for frames without a payload, such as `Frame.CREDIT`.
+
+        All frames of one iteration of the event loop are sent in one WebSocket message, which reduces the overhead.
+        """
         if not self._output:
             asyncio.get_running_loop().call_soon(self._flush)
         self._output += HEADER.pack(kind, number, size or len(payload)) + payload
@@ -66,7 +73,7 @@ class Link:
         self._output.clear()
 
     def tick(self) -> None:
-        """Send a ping, and end the connections that their clients have left."""
+        """Report any use of the path, send a ping, and reset the half-closed connections whose deadline has passed."""
         now = time.monotonic()
         # While a ping is overdue, any open connection may be waiting for a response.
         if self._sent_at > self._ticked_at or (self._pings and self.connections):
@@ -97,7 +104,11 @@ class Link:
                 connection.frame_received(kind, size, payload)
 
     def _report_heartbeat(self, sent: float) -> None:
-        """Report that the path works, unless it is full. By Little's law, it holds its throughput times its delay."""
+        """Report the answer to the ping that was sent at `sent`, unless the path is congested.
+
+        By Little's law, the number of bytes in transit is the throughput times the delay. The path counts as congested
+        if that is a quarter of `WINDOW` or more.
+        """
         now = time.monotonic()
         throughput = self._carried / max(now - self._counted_at, messages.HEARTBEAT_S)
         self._carried, self._counted_at = 0, now
@@ -111,7 +122,11 @@ class Link:
 
 
 class Connection(asyncio.Protocol):
-    """A client's connection to the address of a Service, whose host and port are `route` if it exists."""
+    """A client's connection to the loopback address of a Service.
+
+    `route` is the Service's host and port in the cluster, or None if the Service does not exist. `deadline` is the
+    monotonic time after which `Link.tick` resets the connection.
+    """
 
     def __init__(self, current_link: Callable[[], Link | None], route: tuple[str, int] | None) -> None:
         self.deadline = math.inf
@@ -119,8 +134,8 @@ class Connection(asyncio.Protocol):
         self._route = route
         self._link: Link | None = None  # while the relay has the other half of this connection
         self._accepted = time.monotonic()
-        self._credit = WINDOW  # the bytes that the relay still takes
-        self._delivered = 0  # the bytes for which the relay has had no credit yet
+        self._credit = WINDOW  # the number of bytes that may still be sent to the relay
+        self._delivered = 0  # the bytes passed to the client since the last CREDIT frame to the relay
         self._is_client_behind = self._is_cut = self._has_sent = self._has_response = self._left_at_once = False
         self._has_client_ended = self._has_server_ended = False
 
@@ -136,7 +151,7 @@ class Connection(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         if self._link is None:
-            if self._is_cut:  # otherwise it was refused, and its reset is due
+            if self._is_cut:  # otherwise the server has refused the connection, and a reset is already scheduled
                 self.reset()
             return
         self._has_sent = True
@@ -150,9 +165,8 @@ class Connection(asyncio.Protocol):
         now = time.monotonic()
         self._has_client_ended = True
         self._left_at_once = now - self._accepted < AT_ONCE_S
-        self.deadline = now + (
-            BARE_CONNECT_S if self._left_at_once and not (self._has_sent or self._has_response) else HALF_CLOSED_S
-        )
+        has_only_connected = self._left_at_once and not (self._has_sent or self._has_response)
+        self.deadline = now + (BARE_CONNECT_S if has_only_connected else HALF_CLOSED_S)
         if self._link is not None:
             self._link.send(Frame.END, self._number)
             self._close_if_ended()
@@ -175,7 +189,7 @@ class Connection(asyncio.Protocol):
             self._detach()
 
     def frame_received(self, kind: int, size: int, payload: bytes) -> None:
-        """Pass on what the relay has sent."""
+        """Handle a frame that the relay has sent for this connection."""
         if self._transport.is_closing():
             return
         match kind:
@@ -195,7 +209,8 @@ class Connection(asyncio.Protocol):
                 self._close_if_ended()
             case Frame.RESET:
                 self._detach()
-                is_silent = not (self._has_sent or self._has_response)  # first see whether it leaves at once
+                # If no data has passed yet, the reset is delayed to see whether the client disconnects at once.
+                is_silent = not (self._has_sent or self._has_response)
                 asyncio.get_running_loop().call_later(AT_ONCE_S if is_silent else 0, self.reset)
             case Frame.EXHAUSTED:
                 self.cut()
@@ -207,9 +222,10 @@ class Connection(asyncio.Protocol):
             self._transport.close()
 
     def cut(self) -> None:
-        """End the connection through no fault of the application.
+        """End the connection because the path has failed, and report that the application is not to blame.
 
-        It stays half open. A client that keeps it in a pool may fail much later, and that moment is reported too.
+        If the client has not closed its side, the connection stays half open. A client that keeps it in a pool may fail
+        much later, and `connection_lost` then reports that time too.
         """
         report(messages.Cut(time.monotonic()))
         report(messages.UnseenFailure(time.monotonic()))  # the client may take a part of a response for the whole
@@ -222,6 +238,7 @@ class Connection(asyncio.Protocol):
             self._transport.resume_reading()
 
     def _give_credit(self) -> None:
+        """Allow the relay to send more, once a quarter of the window is delivered and the client keeps up."""
         if self._link is not None and self._delivered >= WINDOW / 4 and not self._is_client_behind:
             self._link.send(Frame.CREDIT, self._number, size=self._delivered)
             self._delivered = 0

@@ -1,4 +1,4 @@
-"""What the forwarder exchanges with its parent, as lines of JSON, and with relay.c, as frames."""
+"""The messages of the forwarder: JSON lines to and from its parent process, and binary frames to and from relay.c."""
 
 from __future__ import annotations
 
@@ -24,17 +24,17 @@ class Frame(IntEnum):
     DATA = 1
     END = 2  # the sender has no more data, but still receives
     RESET = 3
-    CREDIT = 4  # so many bytes were passed on, and may be sent in addition
+    CREDIT = 4  # flow control: `size` bytes were delivered, so the peer may send that many more
     PING = 5  # the relay returns it
     EXHAUSTED = 6  # the relay has reset the connection, because it lacks memory, files or ports itself
 
 
 class Config(Struct, frozen=True):
-    """The state that the parent wants. Each replaces the one before."""
+    """The forwarder's desired state, sent by the parent. Each `Config` replaces the previous one."""
 
-    services: tuple[str, ...] = ()  # each has a port
-    routes: Mapping[str, tuple[str, int]] = {}  # their hosts and ports in the cluster, if they exist
-    exec_url: str = ""  # it starts a relay; empty if there is no pod
+    services: tuple[str, ...] = ()  # the Services that get a loopback port
+    routes: Mapping[str, tuple[str, int]] = {}  # the in-cluster host and port of each Service that exists
+    exec_url: str = ""  # the pods/exec URL that starts the relay; empty if there is no pod
     api: Endpoint | None = None
     number: int = 0
 
@@ -61,14 +61,14 @@ class Heartbeat(Struct, tag=True, array_like=True):
 
 
 class Used(Struct, tag=True, array_like=True):
-    """A client needs the path, if only to wait for a response."""
+    """A client was using the path at the time `at`, to send data or to wait for a response."""
 
     at: float
-    sent_at: float  # when one last connected or sent something
+    sent_at: float  # when a client last connected or sent something
 
 
 class Cut(Struct, tag=True, array_like=True):
-    """The path itself has ended a connection, or a client has just noticed that."""
+    """A failure of the path has ended a connection, or a client has just closed such a connection."""
 
     at: float
 

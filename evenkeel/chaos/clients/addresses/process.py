@@ -1,4 +1,7 @@
-"""Starts the forwarder, and reads its events. It lives as long as this process, so that an address never changes."""
+"""Starts the forwarder process and reads its events.
+
+The forwarder runs as long as this process does, so the address of a Service never changes.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ from evenkeel.chaos.history.calls import RESOLUTION_S, CallHistory
 from evenkeel.chaos.history.path_gaps import PathGaps, Period, add_period
 from evenkeel.kube.clusters.cluster import ClusterError
 
-JITTER_S = 0.25  # by which a busy machine may delay the forwarder or a heartbeat
+JITTER_S = 0.25  # how long a busy machine may delay the forwarder or a heartbeat
 TIMEOUT_S = 20.0
 REPORT_TIMEOUT_S = 3.0
 POLL_S = 0.01
@@ -35,16 +38,20 @@ class AddressError(ClusterError):
 
 
 class PathLog:
-    """What the forwarder's events say about the path. Times are seconds on the monotonic clock."""
+    """Tracks from the forwarder's events when the path was slow or broken.
+
+    Times are seconds on the monotonic clock.
+    """
 
     def __init__(self) -> None:
         self.configured = messages.Configured(0, {})
         self.connected = messages.Connected("")
-        self.confirmed_at = math.inf  # until when the path is known to have worked; infinite while it need not
+        # The latest time at which the path is known to have worked. It is infinite while no path is expected.
+        self.confirmed_at = math.inf
         self.sent_at = self._used_at = -math.inf
-        self._round_trip_s = math.inf  # the shortest, which the distance to the cluster explains
+        self._round_trip_s = math.inf  # the shortest round trip so far, which is the normal network latency
         self._delays: list[Period] = []
-        self._is_delay_felt = True  # whether a client was there during the last of those
+        self._is_delay_felt = True  # whether a client used the path during the latest delay
         self._cuts: list[Period] = []
         self._unseen_failures: list[Period] = []
 
@@ -68,7 +75,10 @@ class PathLog:
                 add_period(self._unseen_failures, at - JITTER_S, at + JITTER_S)
 
     def confirm(self, until: float, now: float) -> None:
-        """Record that the path has worked at the time `until`."""
+        """Record that the path worked at the time `until`. If this confirmation is overdue, record a delay too.
+
+        The previous delay is dropped if no client used the path during it.
+        """
         if self._is_overdue(now):
             if not self._is_delay_felt and self._delays[-1][1] < self.confirmed_at:
                 self._delays.pop()
@@ -78,14 +88,18 @@ class PathLog:
 
     def _note_use(self, at: float) -> None:
         self._used_at = at
-        # A forwarder that did not run sees its clients only afterwards.
+        # If the forwarder itself was stalled, it notices its waiting clients only just after the delay.
         self._is_delay_felt = self._is_delay_felt or at < self._delays[-1][1] + RESOLUTION_S
 
     def _is_overdue(self, now: float) -> bool:
         return now > self.confirmed_at + HEARTBEAT_S + self._round_trip_s + JITTER_S
 
     def gaps(self, now: float) -> PathGaps:
-        """Return the gaps so far. A past delay that no client felt is none, so other clients are not affected."""
+        """Return the periods in which the path was slow or broken, including a delay that is still going on.
+
+        A past delay is left out if no client used the path during it. It would otherwise invalidate the calls of
+        clients that don't use the path.
+        """
         delays = self._delays[:] if self._is_delay_felt else self._delays[:-1]
         if self._is_overdue(now):
             add_period(delays, self.confirmed_at, now)
@@ -93,9 +107,10 @@ class PathLog:
 
 
 class ForwarderProcess:
-    """A forwarder, which starts with its first address and ends with this process, even by SIGKILL. It is thread-safe.
+    """A thread-safe handle for the forwarder process.
 
-    Each method that changes it raises `AddressError` if it does not respond.
+    The forwarder starts when the first address is requested. It exits when this process does, even after SIGKILL.
+    `port` and `configure` raise `AddressError` if the forwarder does not respond.
     """
 
     def __init__(self) -> None:
@@ -179,6 +194,6 @@ atexit.register(forwarder.stop)
 
 
 def measured(history: CallHistory) -> CallHistory:
-    """Return the history of a client on this machine, without the calls that the path to an address has affected."""
+    """Return a local client's history with the calls that a slow or broken path affected marked as unmeasured."""
     calls, unmeasured = forwarder.gaps().split(history.calls)
     return replace(history, calls=calls, unmeasured=unmeasured)

@@ -1,6 +1,7 @@
-"""Keeps a relay running in the cluster, from a run's first address until its end.
+"""Keeps a relay pod running in the cluster, from the first time that a run needs an address until the run ends.
 
-Its pod is a probe pod without requests, so it is admitted, joins a mesh and is removed as those are.
+The relay pod is a probe pod that sends no probes. It passes admission, joins a service mesh and is removed in the same
+way as other probe pods.
 """
 
 from __future__ import annotations
@@ -34,14 +35,14 @@ from evenkeel.kube.rest import Rest, RestError, resource_path
 
 logger = logging.getLogger("evenkeel.experiments")
 
-LIFETIME_S = 6 * 3600.0  # longer than a probe pod's, because a new pod means new connections
+LIFETIME_S = 6 * 3600.0  # longer than a probe pod's, because replacing the pod breaks every connection
 POLL_S = 2.0
-REPLACE_AFTER_S = 5.0  # without a stream
+REPLACE_AFTER_S = 5.0  # the pod is replaced after this long without a working stream
 RECONNECT_S = 2.0  # for clients to replace their connections
 
 
 class Relay:
-    """The pod, and a thread that replaces it, follows the Services and renews the credentials."""
+    """The relay pod, and a thread that replaces a lost pod, tracks changes of the Services and renews credentials."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._context = ExperimentContext(cluster, Rest.for_cluster(cluster), [])
@@ -54,7 +55,7 @@ class Relay:
         self._thread = threading.Thread(target=self._look_after, name="relay", daemon=True)
 
     def add(self, service: str) -> None:
-        """Lead the address of a Service to it, starting the pod if necessary."""
+        """Route the loopback address of a Service to that Service. The first call starts the relay pod."""
         with self._lock:
             try:
                 self._routes[service] = routes.find(self._context.rest, service)
@@ -83,7 +84,7 @@ class Relay:
         self._thread.start()
 
     def avoid(self, nodes: Collection[str]) -> None:
-        """Move the pod if it is on one of these nodes, and another can run it."""
+        """Move the relay pod to another node if it runs on one of `nodes` and another node is available."""
         with self._lock:
             self._avoided = nodes
             if self._pod is not None and self._pod.node in nodes and placements.candidates(self._context, nodes):
@@ -103,7 +104,11 @@ class Relay:
         forwarder.disconnect()
 
     def _new_pod(self) -> Client:
-        """Start a pod, if possible on another node than the last, and on one that faults have no reason to hit."""
+        """Start a new relay pod and return it. The current pod keeps running.
+
+        The preferences for its node are, in order: a node other than the current pod's, a node that no plan disrupts,
+        and a node without pods of the application.
+        """
         context = self._context
         candidates = placements.candidates(context, self._avoided) or placements.candidates(context, ())
         for namespace in {placement.namespace for placement in candidates}:
@@ -121,6 +126,7 @@ class Relay:
         return pod
 
     def _use(self, pod: Client) -> None:
+        """Point the forwarder at `pod`, and wait until it is connected. Raises `AddressError` after a timeout."""
         api = access.endpoint(self._context)
         query = {"command": [PROGRAM, "relay"], "container": CONTAINER, "stdin": "true", "stdout": "true"}
         path = resource_path("pods", pod.placement.namespace, pod.pod, "exec")
@@ -144,7 +150,10 @@ class Relay:
                     self._replace_lost_pod()
 
     def _follow_services(self) -> None:
-        """A Service that is created again has another cluster IP, and its old one may be given to another."""
+        """Look up the route of each Service again, and send the routes to the forwarder.
+
+        A Service that is deleted and recreated gets a new cluster IP, and another Service may get its old one.
+        """
         for service in self._routes:
             try:
                 self._routes[service] = routes.find(self._context.rest, service)
@@ -159,7 +168,7 @@ class Relay:
     def _replace_lost_pod(self) -> None:
         if _is_disconnected():
             pod = self._new_pod()
-            if _is_disconnected():  # or else only the API was away
+            if _is_disconnected():  # the old pod is kept if it has reconnected, as after an outage of the API
                 self._use(pod)
             self._delete_unused_pods()
 
@@ -170,7 +179,11 @@ def _is_disconnected() -> bool:
 
 
 def _nearby_application(rest: Rest, reference: str) -> list[Application]:
-    """Return the workload whose image and mesh the pod may use: that of the Service, or another in its namespace."""
+    """Return a list with the workload that the relay pod is modelled on, or an empty list.
+
+    The relay pod may use that workload's image and join its mesh. It is the workload behind the Service `reference` if
+    there is one, and otherwise the workload behind another Service in the same namespace.
+    """
     namespace, name, _ = routes.split(reference)
     others = (service.name for service in rest.items(resource_path("services", namespace), Service))
     for service in (name, *others):
@@ -183,7 +196,9 @@ _relays: dict[tuple[str, ...], Relay] = {}  # by cluster; there is at most one
 
 
 def connect(cluster: Cluster, service: str) -> tuple[str, int]:
-    """Return the working address of NAMESPACE/NAME[:PORT]. The user must have permitted changes of the cluster.
+    """Return a loopback host and port that lead to the Service NAMESPACE/NAME[:PORT].
+
+    This may create a pod, so the user must have permitted changes of the cluster.
 
     Raises:
         ClusterError: There is no such Service or port, or no relay starts.
@@ -198,7 +213,10 @@ def connect(cluster: Cluster, service: str) -> tuple[str, int]:
 
 
 def connect_policy(settings: Settings) -> None:
-    """Make the policy's `addresses` and `traffic.service` work, with the errors of `connect`."""
+    """Export the policy's `addresses` as environment variables, and connect the Services that the policy names.
+
+    These are the Services in `addresses` and in `traffic.service`. The errors are the same as for `connect`.
+    """
     profile = settings.load_profile()
     variables.export(profile.addresses)
     for service in profile.addressed_services:

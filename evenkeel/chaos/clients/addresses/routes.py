@@ -59,7 +59,10 @@ def select_port(service: Service, wanted: str) -> ServicePort:
 
 
 def _pod_port(rest: Rest, service: Service, port: ServicePort) -> int:
-    """Nothing translates the ports of a headless Service, so its callers use those of its pods."""
+    """Return the container port behind a port of a headless Service.
+
+    No proxy translates the ports of a headless Service, so its callers connect to the pods' own port.
+    """
     if isinstance(port.target, int):
         return port.target
     pods = rest.items(resource_path("pods", service.namespace), Pod)

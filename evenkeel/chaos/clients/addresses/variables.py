@@ -1,4 +1,7 @@
-"""The addresses of Services as text. This needs no cluster, so a test suite can have them before it is imported."""
+"""Fills the loopback addresses of Services into the environment variables that the policy's `addresses` defines.
+
+This needs no cluster, so the variables can be set before a test suite is imported.
+"""
 
 from __future__ import annotations
 
@@ -16,5 +19,8 @@ def expand(template: str) -> str:
 
 
 def export(templates: Mapping[str, str]) -> None:
-    """Set the policy's `addresses` in the environment, over any values for a real system. Raises `AddressError`."""
+    """Set the policy's `addresses` as environment variables. Raises `AddressError`.
+
+    Existing values are overwritten, because they may point to a real system.
+    """
     os.environ.update({name: expand(template) for name, template in templates.items()})

@@ -1,7 +1,8 @@
-"""The process that deletes what a `DataStore` has created, even if the owner of that store is killed.
+"""The process that deletes the storage of a `DataStore`, even if the process that created the store is killed.
 
-The URL may contain credentials, so it is neither an argument nor in the rollback journal. The first line of standard
-input has it, with the ID of the run. The deletion begins at the next line, or at the end of the input.
+The first line of standard input is a JSON array with the URL and the ID of the run. The URL may contain credentials, so
+it is not passed as an argument or written to the rollback journal. The deletion begins when a second line arrives or
+the input is closed.
 """
 
 from __future__ import annotations

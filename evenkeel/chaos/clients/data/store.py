@@ -29,7 +29,7 @@ from evenkeel.chaos.clients.functions.caller import Caller, describe
 T = TypeVar("T")
 logger = logging.getLogger("evenkeel.data")
 
-FIRST_MARKER = 10**11  # numbers from here on only test the server, and are no client's writes
+FIRST_MARKER = 10**11  # numbers from here on are markers, which the store writes to check the server
 
 
 class Session:
@@ -100,6 +100,7 @@ class DataStore:
         return self
 
     def _create(self) -> None:
+        """Start the cleaner process, then create the storage and check it with one write."""
         with self._writer.connected() as system:
             self._cleaner = subprocess.Popen(
                 [sys.executable, "-P", "-m", "evenkeel.chaos.clients.data.cleaner"],
@@ -165,7 +166,11 @@ def new_session(store: DataStore) -> Session:
 
 
 def call_within(seconds: float, function: Callable[[], T]) -> T:
-    """Return the result of a function. Raises `DataError`, without credentials, if it fails or takes too long."""
+    """Call `function` in another thread, and return its result.
+
+    Raises `DataError` if the function fails or takes longer than `seconds`. The error's message contains no
+    credentials.
+    """
     with closing(Caller()) as caller:
         attempt = caller.start(function)
         if not attempt.ends_by(time.monotonic() + seconds):

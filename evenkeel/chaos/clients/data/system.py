@@ -15,7 +15,7 @@ TIMEOUT_S = 5.0
 SETUP_TIMEOUT_S = 20.0  # to create a table
 BULK_TIMEOUT_S = 900  # to read or delete all writes
 WRITERS = 4
-"""The concurrent clients of `--data`. The writer of a number is its remainder when divided by this."""
+"""The number of concurrent writers of `--data`. The number `n` is written by writer `n % WRITERS`."""
 
 
 class DataError(Exception):
@@ -73,7 +73,10 @@ class System(ABC):
 
     @abstractmethod
     def stored_writes(self) -> Iterator[int]:
-        """Yield every stored number once for each copy. Those of one writer must be in the system's order."""
+        """Yield each stored number, repeated if it was stored more than once.
+
+        The numbers of one writer must be yielded in the order in which the system stored them.
+        """
 
     @abstractmethod
     def remove(self) -> None:
@@ -115,7 +118,7 @@ def display_url(url: str) -> str:
 
 
 def connect_first(endpoints: Sequence[tuple[str, int]], connect: Callable[[str, int], None]) -> None:
-    """Connect to the first host and port that accept it. If none does, raise the error of the last."""
+    """Try `connect` on each host and port in turn until it succeeds. If all fail, raise the last error."""
     for endpoint in endpoints[:-1]:
         with suppress(Exception):
             return connect(*endpoint)

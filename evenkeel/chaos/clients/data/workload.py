@@ -1,4 +1,8 @@
-"""The clients of `--data`. Some write numbers as `chaos.writes` does, and others share registers."""
+"""The clients of `--data`: writers that store numbers as `chaos.writes` does, and clients that share registers.
+
+A register is a single value that several clients read, write and compare-and-swap, so that their history can be checked
+for linearizability. Register clients run only if the system promises linearizable operations.
+"""
 
 from __future__ import annotations
 
@@ -49,7 +53,8 @@ class DataWorkload:
         for client in range(WRITERS):
             write = partial(self._write, new_session(self._store), client)
             self._schedules.append(Schedule(f"writer {client}", write, rate / WRITERS, CALL_TIMEOUT_S))
-        for client in range(REGISTER_CLIENTS if self._system.registers else 0):
+        register_clients = REGISTER_CLIENTS if self._system.registers else 0
+        for client in range(register_clients):
             operate = partial(self._operate, new_session(self._store), client)
             self._schedules.append(Schedule(f"register client {client}", operate, REGISTER_RATE, CALL_TIMEOUT_S))
 
@@ -58,7 +63,8 @@ class DataWorkload:
         self._store.__enter__()
         for schedule in self._schedules:
             schedule.start()
-            time.sleep(min(schedule.interval_s / WRITERS, MAX_STAGGER_S))  # a loss could fall between two bursts
+            # Stagger the clients. If all wrote at the same moment, a short loss could fall between two of their writes.
+            time.sleep(min(schedule.interval_s / WRITERS, MAX_STAGGER_S))
 
     def finish(self, within_s: float = READABLE_WITHIN_S) -> None:
         """Wait for the last writes, try for `within_s` seconds to read all of them back, and delete the store."""
@@ -102,7 +108,8 @@ class DataWorkload:
 
     def _operate(self, session: Session, client: int, index: int) -> None:
         """Perform a random operation on the current register, and record it if it has a result or a possible effect."""
-        number, register = index * REGISTER_CLIENTS + client, self._current_register()
+        number = index * REGISTER_CLIENTS + client
+        register = self._current_register()
         [kind] = random.choices(tuple(OPERATION_WEIGHTS), tuple(OPERATION_WEIGHTS.values()))
         expected = self._last_seen.get((client, register)) if kind == "swap" else None
         if kind == "swap" and expected is None:
@@ -119,9 +126,11 @@ class DataWorkload:
             self._last_seen[client, register] = operation.value
 
     def _current_register(self) -> int:
+        """Return the register in use now. The clients move to a new one every `REGISTER_LIFETIME_S` seconds."""
         return int((time.monotonic() - self._started) / REGISTER_LIFETIME_S)
 
     def _read_back(self) -> list[int]:
+        """Return the stored numbers, and record a final read of every register."""
         stored = self._store.read_back()
         if self._system.registers:
             session = new_session(self._store)

@@ -1,4 +1,7 @@
-"""Makes calls that overlap, as those of several users do. A client that waits for each call can't exhaust a pool."""
+"""Calls a function concurrently, as several users would.
+
+A client that waits for each response before its next call can't exhaust a connection or thread pool, but a burst can.
+"""
 
 from __future__ import annotations
 
@@ -10,13 +13,16 @@ from contextlib import closing
 from evenkeel.base.timing.waiting import map_in_threads
 from evenkeel.chaos.clients.functions.caller import Attempt, Caller
 
-CALLS = 40  # each may leave work for the application's queue
-RATE = 8.0
+CALLS = 40  # limited, because each call may add work to the application's queue
+RATE = 8.0  # calls started each second
 AT_ONCE = 16
 
 
 class Burst:
-    """Calls `function` up to `CALLS` times in the background. `judge` returns why a call that ended in time failed."""
+    """Calls `function` up to `CALLS` times in the background, with at most `AT_ONCE` calls in flight.
+
+    `judge` receives each call that ended within `timeout_s`, and returns why it failed, or an empty string.
+    """
 
     def __init__(self, function: Callable[[], object], timeout_s: float, judge: Callable[[Attempt], str]) -> None:
         self._function = function
@@ -43,5 +49,6 @@ class Burst:
         with closing(Caller()) as caller:
             attempt = caller.start(self._function)
             has_ended = attempt.ends_by(time.monotonic() + self._timeout_s)
-        if error := self._judge(attempt) if has_ended else "no response in time":
+        error = self._judge(attempt) if has_ended else "no response in time"
+        if error:
             self._errors.append(error)

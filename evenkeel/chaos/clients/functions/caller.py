@@ -1,4 +1,4 @@
-"""Calls somebody else's function, plain or async, so that a call that never returns can be left behind."""
+"""Calls a user's function, plain or async, in another thread, so that a call that never returns can be abandoned."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ BLOCKED_LOOP_S = 1.0
 
 
 def name_of(function: Callable[..., object]) -> str:
-    """Return a function's name. Its `repr` might show credentials among its arguments."""
+    """Return a function's name. `repr` is avoided, because it may show credentials among a partial's arguments."""
     if isinstance(function, partial):
         return name_of(function.func)
     return getattr(function, "__name__", type(function).__name__)
@@ -34,7 +34,7 @@ def name_of(function: Callable[..., object]) -> str:
 def describe(error: BaseException) -> str:
     """Return the type and the message of an exception on one line, without credentials."""
     text = str(error)
-    if command := getattr(error, "cmd", None):  # of a process, any of whose arguments may be a password
+    if command := getattr(error, "cmd", None):  # a subprocess error, whose arguments may include a password
         text = text.replace(str(command), str(command[0]) if isinstance(command, list | tuple) else redact.HIDDEN)
     message = " ".join(redact.message(text).split())[:MAX_ERROR_LENGTH]
     return f"{type(error).__name__}: {message}" if message else type(error).__name__
@@ -96,7 +96,11 @@ _shared_loop = _SharedLoop()
 
 
 class Attempt:
-    """One call. When it has `ended`, on the monotonic clock, it has a `value` or an `error`."""
+    """One call of a function.
+
+    `ended` is the monotonic time at which the call ended, and is infinite until then. After that, `error` is the
+    exception that the call raised. If there is none, `value` is its result.
+    """
 
     def __init__(self, function: Callable[[], object]) -> None:
         self.value: Any = None
@@ -149,7 +153,11 @@ class Attempt:
 
 
 class Caller:
-    """Makes one call at a time, all in the same thread until that is released. No thread delays the process's exit."""
+    """Makes one call at a time in a worker thread.
+
+    All calls use the same thread until `close`, after which the next call starts a new one. The threads are daemons, so
+    a call that hangs does not delay the exit of the process.
+    """
 
     def __init__(self) -> None:
         self._context = contextvars.copy_context()
@@ -159,7 +167,7 @@ class Caller:
 
     @property
     def is_exhausted(self) -> bool:
-        """Whether so many calls have never returned that no further one may start."""
+        """Whether `MAX_THREADS` abandoned calls are still running, so that no new call should be started."""
         self._threads = [thread for thread in self._threads if thread.is_alive()]
         return self._queue is None and len(self._threads) >= MAX_THREADS
 

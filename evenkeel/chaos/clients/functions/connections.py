@@ -1,4 +1,4 @@
-"""Records the ports to which somebody else's function connects. Child processes and C libraries are not seen.
+"""Records the ports to which a user's function connects. Child processes and C libraries are not seen.
 
 Source: Python documentation, "Audit events table".
 """

@@ -1,6 +1,7 @@
-"""Tells an exit code that a function returns from any other number, by the processes that the call has started.
+"""Decides whether a number that a user's function returns is the exit code of a failed process.
 
-The value alone can't: 256 is what `os.system` returns for a failure, and what Redis returns for the 256th item.
+The value alone is ambiguous: `os.system` returns 256 for a failure, and Redis returns 256 when it appends the 256th
+item to a list. An audit hook therefore records which processes the call has started.
 
 Source: Python documentation, "Audit events table".
 """
@@ -15,7 +16,7 @@ _current: ContextVar[StartedProcesses] = ContextVar("started_processes")
 
 
 class StartedProcesses:
-    """The processes of one call."""
+    """The child processes that one call has started."""
 
     def __init__(self) -> None:
         self.used_os_system = False

@@ -1,4 +1,8 @@
-"""A journey: a function or a pytest test of the user's that is called on a schedule, and the checks that it returns."""
+"""Loads and runs journeys. A journey is a user's function or pytest test that Evenkeel calls repeatedly.
+
+A journey that is a function may return a *check*: another function, which says later whether the work that the
+application accepted was really done. `settling` evaluates the checks.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +42,9 @@ class JourneyError(ValueError):
 
 
 class Journey:
-    """Calls a function, or what "PATH::NAME" names, `rate` times a second. Nothing is imported or run before `start`.
+    """Calls a journey `rate` times a second, and keeps the checks that it returns.
+
+    `source` is a function, or a reference of the form "PATH::NAME". Nothing is imported or run before `start`.
 
     Raises:
         ValueError: `rate` or `timeout_s` is not a positive, finite number.
@@ -48,7 +54,7 @@ class Journey:
         self.reference = source if isinstance(source, str) else ""
         self.name = _last_part(source) if isinstance(source, str) else name_of(source)
         self.schedule = Schedule(self.name, lambda _: self._call(), rate, timeout_s, self._judge)
-        self.ports: set[int] = set()  # to which its calls were seen to connect
+        self.ports: set[int] = set()  # the ports to which its calls have connected
         self._source = source
         self._bursts: list[Burst] = []
         self._function: Callable[[], object]
@@ -67,11 +73,11 @@ class Journey:
 
     @property
     def can_overlap(self) -> bool:
-        """Whether it is a function. A test has one process, which makes one call at a time."""
+        """Whether calls can run concurrently. A pytest test can't, because its process runs one call at a time."""
         return self._pytest is None
 
     def burst(self) -> Burst:
-        """Begin further calls that overlap. Their checks count, but they are not in the history."""
+        """Start a `Burst` of additional calls. Their checks are kept, but the calls are not in the history."""
         self._bursts.append(Burst(self._call, self.schedule.timeout_s, self._judge))
         return self._bursts[-1]
 
@@ -92,7 +98,7 @@ class Journey:
         return settling.settle(checks, self.schedule.timeout_s, patience_s, oldest, ends)
 
     def accepted(self, since: float = -math.inf) -> list[float]:
-        """Return, in order, when each call has ended that has returned a check since that time."""
+        """Return the sorted end times of the calls that returned a check and ended at or after `since`."""
         with self._lock:
             return sorted(ended for ended, _ in self._checks if since <= ended)
 
@@ -108,7 +114,7 @@ class Journey:
             burst.stop()
         if self._pytest is not None:
             try:
-                self.schedule.finish()  # or the end of the process would count as a failed call
+                self.schedule.finish()  # otherwise stopping the process would fail the call in flight
             finally:
                 self._pytest.stop()
 
@@ -117,6 +123,7 @@ class Journey:
         return self._function()
 
     def _load(self) -> Callable[[], object]:
+        """Return the function to call. A name that starts with `test` is run in a separate pytest process."""
         path, name = _file_of(self.reference), self.reference.partition("::")[2]
         if not self.name.startswith("test"):
             return _function_in(path, name, self.reference)
@@ -126,7 +133,7 @@ class Journey:
         return self._pytest.run_test
 
     def _judge(self, attempt: Attempt) -> str:
-        """Return why a call that ended in time has failed, and keep its check."""
+        """Return why a call that ended in time failed, or an empty string. Keep any check that it returned."""
         if attempt.error is not None:
             return describe(attempt.error)
         if self._pytest is not None:
@@ -139,7 +146,10 @@ class Journey:
 
 
 def check_without_importing(reference: str) -> None:
-    """Raise `JourneyError` if the file is missing, or can't have the journey because its name does not occur there."""
+    """Raise `JourneyError` if the journey's file is missing, or does not contain the journey's name.
+
+    The name is not required if the journey may come from a star import or from a base class.
+    """
     source, name = _file_of(reference).read_text(errors="replace"), _last_part(reference).partition("[")[0]
     may_be_inherited = "import *" in source or reference.count("::") > 1
     if not (may_be_inherited or name in re.findall(r"\w+", source)):
@@ -164,9 +174,10 @@ def _file_of(reference: str) -> Path:
 
 
 def require_address(reference: str) -> None:
-    """Call a journey once while no other runs. Raise `JourneyError` unless it uses the address of a Service.
+    """Call a journey once, and raise `JourneyError` unless it uses the loopback address of a Service.
 
-    One that calls a real system instead would succeed whatever happens to the application under test.
+    A journey that calls a real system instead would succeed whatever happens to the application under test. No other
+    journey may run meanwhile, because its traffic would be attributed to this one.
     """
     journey = Journey(reference, rate=1 / 60)
     started = time.monotonic()
@@ -188,6 +199,7 @@ def _last_part(reference: str) -> str:
 
 
 def _function_in(path: Path, name: str, reference: str) -> Callable[[], object]:
+    """Import the file at `path` and return its function `name`. Raises `JourneyError` if that is not usable."""
     try:
         function: Callable[[], object] | None = getattr(_imported(path), name, None)
     except KeyboardInterrupt:
@@ -214,7 +226,8 @@ def _imported(path: Path) -> ModuleType:
     if spec is None or spec.loader is None:
         raise ImportError("its name does not end in .py")
     if str(path.parent) not in sys.path:
-        sys.path.append(str(path.parent))  # last, so that its neighbours can't replace what a rollback imports
+        # Append, so that a file beside the journey can't shadow a module that a rollback imports.
+        sys.path.append(str(path.parent))
     module = sys.modules[name] = importlib.util.module_from_spec(spec)
     try:
         spec.loader.exec_module(module)

@@ -1,4 +1,4 @@
-"""Runs one pytest test on request in a process of its own, which ends when this one does, even by SIGKILL."""
+"""Runs one pytest test repeatedly in a child process. The child exits when this process does, even after SIGKILL."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ class PytestProcess:
 
     def run_test(self) -> str:
         """Run the test once. Return why it has failed, or an empty string."""
-        # A call that has timed out keeps the lock until its reply, which must not pass for that of a later call.
+        # A call that has timed out keeps the lock until its reply arrives, so that a later call can't read that reply.
         if not self._lock.acquire(timeout=self._timeout_s):
             return "not made: an earlier run has not returned"
         try:

@@ -16,19 +16,31 @@ from evenkeel.chaos.history.writes import LOST, NONE_ACKNOWLEDGED, anomalies
 
 ReadBack = Callable[[], Iterable[Any] | AsyncIterable[Any] | Awaitable[Iterable[Any]]]
 
-RETRY_S = 5.0  # for a connection that the fault has broken, or a replica that is behind
+RETRY_S = (
+    5.0  # how long reads are retried, to allow for a connection that the fault has broken, or a replica that is behind
+)
 POLL_S = 0.5
 MIN_TIMEOUT_S = 60.0
-CONFIRMATIONS = 10  # complete reads in a row outweigh an incomplete one, which may be another replica's
+# After a read that lacks a write, this many complete reads in a row are needed. Fewer might all come from other
+# replicas than the one that lost the write.
+CONFIRMATIONS = 10
 
 
 def first_number() -> int:
-    """Return a random number, so that others' rows can't stand in for lost ones. Its successors fit 32 signed bits."""
+    """Return a random number for the first write.
+
+    It is random so that rows of another test or run can't be mistaken for this test's lost writes. It is low enough
+    that the following numbers fit in a signed 32-bit integer.
+    """
     return 10**9 + secrets.randbelow(10**9)
 
 
 def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: float) -> dict[str, list[int]]:
-    """Return the numbers of the lost and of the duplicated ones among `writes`, which are numbered from `first`.
+    """Call `read_back`, and return the numbers of the lost writes and of the duplicated writes.
+
+    `writes` are numbered consecutively from `first`. If a read fails or lacks an acknowledged write, it is retried for
+    `RETRY_S` seconds. Once a read has lacked a write, the loss is reported unless `CONFIRMATIONS` reads in a row are
+    complete.
 
     Raises:
         NotMeasuredError: No write was acknowledged, or they can't be read.
@@ -38,7 +50,8 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
     if not acknowledged:
         raise NotMeasuredError(NONE_ACKNOWLEDGED)
     timeout_s = max(timeout_s, MIN_TIMEOUT_S)
-    found, problem = None, ""
+    found = None  # the anomalies of the latest read that lacked a write
+    problem = ""
     complete_reads = 0
     deadline = time.monotonic() + RETRY_S
     with closing(Caller()) as caller:
@@ -49,7 +62,7 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
                 break
             if attempt.error is not None:
                 problem = describe(attempt.error)
-            elif (read := anomalies(acknowledged, [each for each in attempt.value if each in numbers]))[LOST]:
+            elif (read := anomalies(acknowledged, [number for number in attempt.value if number in numbers]))[LOST]:
                 found, complete_reads = read, 0
             elif found is None or (complete_reads := complete_reads + 1) == CONFIRMATIONS:
                 return read

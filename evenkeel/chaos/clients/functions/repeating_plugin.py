@@ -1,7 +1,7 @@
-"""The program of `PytestProcess`: pytest, with a plugin that sets one test up once and repeats its call on request.
+"""The child process of `PytestProcess`: pytest with a plugin that sets up one test once and reruns it on request.
 
-Each line of its input requests a run. Each line of its output is an error as a JSON string, which is empty for a
-success: first that of the set-up, then that of each run.
+Each line of standard input requests one run. Each line of standard output is a JSON string with an error message, which
+is empty for a success. The first line is the result of the set-up, and each further line is the result of one run.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ def useful_line(output: str) -> str:
 
 
 class Repeater:
-    """The plugin. It takes the standard input and output away from the test."""
+    """The pytest plugin. It reserves standard input and output for the parent, and gives the test /dev/null."""
 
     def __init__(self, timeout_s: float) -> None:
         self._timeout_s = timeout_s
@@ -53,7 +53,10 @@ class Repeater:
         threading.Thread(target=self._listen, daemon=True).start()
 
     def _listen(self) -> None:
-        """Pass requests on. The input ends when the parent stops or dies, and then not even a hanging test may stay."""
+        """Queue the parent's requests until standard input is closed, which means that the parent is done or dead.
+
+        pytest then has `TEARDOWN_S` seconds to finish before the whole process group is killed, even if a test hangs.
+        """
         while os.read(self._input, 1):
             self._requests.put(True)
         self._requests.put(False)
@@ -71,7 +74,7 @@ class Repeater:
 
     @pytest.hookimpl(optionalhook=True, tryfirst=True)
     def pytest_timeout_set_timer(self) -> bool:
-        """Keep pytest-timeout from taking all runs for one."""
+        """Disable pytest-timeout, which would apply one timeout to all runs together."""
         return True
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
@@ -112,7 +115,10 @@ class Repeater:
             return (yield)
 
     def _run(self, test: Callable[[], None]) -> str:
-        """Return why the test has failed. One that hangs is interrupted, or its outage would never seem to end."""
+        """Run the test once, and return why it failed or an empty string.
+
+        A test that hangs is interrupted after the timeout. Otherwise no later run could show that the outage has ended.
+        """
         signal.signal(signal.SIGALRM, lambda *_: pytest.fail(f"no response within {self._timeout_s:g} s"))
         try:
             try:
@@ -126,6 +132,7 @@ class Repeater:
 
 
 def _raises_its_failures(item: pytest.Item) -> bool:
+    """Return whether the test fails by raising. unittest cases and subtests report to pytest instead."""
     if not isinstance(item, pytest.Function):
         return False
     return not (isinstance(item.instance, unittest.TestCase) or "subtests" in item.fixturenames)

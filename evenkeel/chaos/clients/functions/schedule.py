@@ -19,10 +19,13 @@ BAD_STATUSES = range(400, 600)
 
 
 class Schedule:
-    """Calls `function` with each call's index in the history, one call at a time, at most `rate` times a second.
+    """Calls `function` in the background, one call at a time and at most `rate` times a second.
 
-    Missed calls are not made up for, which would cause a burst after an outage. `judge` takes the place of
-    `error_of`, and gets only the calls that have ended in time.
+    The function's argument is the index of the call in the history. Calls that were missed while another call hung are
+    skipped, because catching up would cause a burst after an outage.
+
+    `judge` receives each call that ended within `timeout_s`, and returns why it failed, or an empty string. The default
+    is `error_of`.
 
     Raises:
         ValueError: `rate` or `timeout_s` is not a positive, finite number.
@@ -85,6 +88,7 @@ class Schedule:
                 due = time.monotonic()
                 while not self._finishing.wait(min(TICK_S, due - self._tick())):
                     if (now := time.monotonic()) >= due:
+                        # Keep to the schedule, but after a late call wait at least half an interval.
                         due = max(due + self.interval_s, now + self.interval_s / 2)
                         self._call()
                 if self._calls and self._calls[-1].error:
@@ -93,6 +97,7 @@ class Schedule:
             self._problem = f"the client has stopped: {describe(error)}"
 
     def _call(self) -> None:
+        """Make one call, wait for its result or its timeout, and record it. Return early after `stop`."""
         with self._lock:
             if self._end < NEVER:
                 return
@@ -108,9 +113,8 @@ class Schedule:
                 return
         if attempt.ends_by(deadline):
             self.last_exception = attempt.error
-            call = Call(
-                self.name, start, attempt.ended - start, self._judge(attempt) or self._bad_status(attempt.value)
-            )
+            error = self._judge(attempt) or self._bad_status(attempt.value)
+            call = Call(self.name, start, attempt.ended - start, error)
         else:
             self._caller.close()
             call = Call(self.name, start, self.timeout_s, f"no response within {self.timeout_s:g} s")
@@ -119,7 +123,11 @@ class Schedule:
             self._in_flight = ()
 
     def _bad_status(self, value: object) -> str:
-        """A number is an HTTP status, and no count or id, if every success so far has returned one."""
+        """Return an error if the function has returned an HTTP error status, or else an empty string.
+
+        A returned number might also be a count or an ID. It is taken as a status only if there were earlier successes,
+        and all of them returned one of `GOOD_STATUSES`.
+        """
         number = value if isinstance(value, int) else 0
         if self._returns_statuses and number in BAD_STATUSES:
             return f"status {number}"
@@ -135,6 +143,7 @@ class Schedule:
         return now
 
     def _stall_until(self, now: float) -> list[tuple[float, float]]:
+        """Return a list with the period since the last tick if it is long enough to be a stall, or else []."""
         return [(self._last_tick, now)] if now - self._last_tick > max(RESOLUTION_S, self.interval_s) else []
 
 

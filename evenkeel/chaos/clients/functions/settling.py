@@ -1,4 +1,8 @@
-"""Evaluates the checks that a journey has returned, until the accepted work is done or makes no more progress."""
+"""Evaluates the checks that a journey has returned, to find out whether the application lost work that it accepted.
+
+A check is a function that *holds* once the work is done, for example once an order has been shipped. The work may be
+waiting in a queue, so the checks are retried as long as more of them begin to hold.
+"""
 
 from __future__ import annotations
 
@@ -20,20 +24,24 @@ Check = Callable[[], object]
 
 THREADS = 16
 POLL_S = 0.5
-MAX_PATIENCES = 4
-REPEATS = 5  # in a row, for a check that has failed before
+MAX_PATIENCES = 4  # `settle` gives up after this many times its patience, even if checks still begin to hold
+REPEATS = 5  # how many times in a row a check must hold if it has failed before
 REPEATS_AFTER_RELAPSE = 25
 RELAY_FAILED = "the relay to the Service was interrupted"
 _NO_ROUTE = (errno.EHOSTUNREACH, errno.EHOSTDOWN, errno.ENETUNREACH, errno.ENETDOWN)
 
 
 class Settlement(NamedTuple):
-    """What became of the accepted work. With a `problem`, `lost` shows neither a loss nor its absence."""
+    """The result of evaluating a journey's checks.
 
-    accepted: int  # the calls that returned a check
-    lost: int  # of those, the ones whose check does not hold
+    If `problem` is not empty, the result is inconclusive: `lost` then proves neither that work was lost nor that none
+    was.
+    """
+
+    accepted: int  # the number of calls that returned a check
+    lost: int  # the number of those calls whose check does not hold
     problem: str
-    failure: str = ""  # what a check that does not hold has raised, redacted
+    failure: str = ""  # the redacted exception of the first check that does not hold
     first_lost_at: float | None = None  # when the first of the lost calls had ended, on the monotonic clock
 
 
@@ -48,7 +56,9 @@ def settle(
 ) -> Settlement:
     """Retry the checks until all have held, or until none has begun to hold for `patience_s` seconds.
 
-    They may have kept connections open `since` that time. `ends` has the time at which each was returned.
+    `timeout_s` limits each call of a check. `since` is the earliest time at which a check may have opened a connection,
+    so a failure of the relay after that time may explain the check's error. `ends` has the time at which each check was
+    returned. Both are on the monotonic clock.
     """
     progressed = time.monotonic()
     deadline = progressed + (MAX_PATIENCES * patience_s or timeout_s)
@@ -76,7 +86,8 @@ def settle(
         if not pending or is_last or time.monotonic() >= deadline:
             break
         time.sleep(min(POLL_S, patience_s / MAX_PATIENCES))
-    lost, problem = sum(index in answers for index in pending), ""
+    lost = sum(index in answers for index in pending)  # a pending check without an answer could not be evaluated
+    problem = ""
     if pending and not lost:  # the checks that hold say nothing about these
         problem = f"{len(pending)} of {len(checks)} checks could not be evaluated ({silence})"
     elif pending and time.monotonic() - progressed < patience_s:
@@ -87,7 +98,11 @@ def settle(
 
 
 def _confirmed(evaluate: Callable[[], _Answer | str], earlier: _Answer | None) -> _Answer | str:
-    """Return the next answer of a check. One that has failed must hold several times, because replicas may differ."""
+    """Evaluate a check, and return its answer or the reason why it gave none.
+
+    `earlier` is the check's previous answer, if it has failed before. It must then hold several times in a row, because
+    each call may reach a different replica.
+    """
     if earlier is None:
         return evaluate()
     for number in range(REPEATS_AFTER_RELAPSE if earlier.has_relapsed else REPEATS):
@@ -100,9 +115,10 @@ def _confirmed(evaluate: Callable[[], _Answer | str], earlier: _Answer | None) -
 
 
 def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> _Answer | str:
-    """Return whether a check holds, or else why it gave no answer. That is empty if it was not called.
+    """Call a check once, and return its answer, or a string that says why it gave none.
 
-    The reason is saved in a history, so it omits an error's message, which may quote a response.
+    The string is empty if the deadline had passed before the call. It is saved in a history, so it omits the message of
+    an exception, which may quote a response.
     """
     now = time.monotonic()
     if now >= deadline:
@@ -123,13 +139,17 @@ def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> 
 
 
 def _failure(error: BaseException | None) -> str:
-    """Only an assertion's message was written by the user. That of another error may quote a response."""
+    """Describe a check's exception: an `AssertionError` with its message, and any other by its type only.
+
+    The user wrote an assertion's message, whereas the message of another exception may quote a response.
+    """
     if error is None:
         return ""
     return describe(error) if isinstance(error, AssertionError) else type(error).__name__
 
 
 def _answer(check: Check, attempt: Attempt) -> bool | str:
+    """Return whether the check held in this attempt, or a string that says why the attempt is inconclusive."""
     if attempt.error is not None:
         return type(attempt.error).__name__ if _is_unreachable(attempt.error) else False
     if is_unfinished(attempt.value):  # it is true, although nothing was checked
@@ -143,7 +163,11 @@ def _answer(check: Check, attempt: Attempt) -> bool | str:
 
 
 def _is_unreachable(error: BaseException | None) -> bool:
-    """Return whether the network caused an error. Libraries wrap those, and a 404 or a missing file is an OSError."""
+    """Return whether the exception, or one in its chain of causes, is a network error.
+
+    The chain is searched because client libraries wrap network errors. Testing for `OSError` would be too broad,
+    because a missing file, and a 404 in some libraries, is an `OSError` too.
+    """
     seen: list[BaseException] = []
     while error is not None and error not in seen and not isinstance(error, AssertionError):
         if isinstance(error, ConnectionError | TimeoutError | socket.gaierror):

@@ -11,7 +11,7 @@ from evenkeel.chaos.clients.prober import transport
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.kube.connection.endpoint import Endpoint, is_forwarded
 
-# A tunnel to a dead server holds its thread until the timeout, and no probe may queue behind it.
+# The pool is large because a tunnel to a dead server blocks its thread until the timeout, and probes must not queue.
 _tunnels = ThreadPoolExecutor(max_workers=1024, thread_name_prefix="tunnel")
 
 
@@ -45,7 +45,7 @@ async def connect_by_proxy(
     Raises:
         OSError: The tunnel or the handshake failed; `ProxyError` if that is the proxy's fault.
     """
-    # It gives up just before the probe does, so that a silent proxy is not taken for a silent server.
+    # The tunnel times out just before the probe would, so that a silent proxy is not mistaken for a silent server.
     stream = await asyncio.wrap_future(_tunnels.submit(endpoint.dial, 0.9 * target.timeout_s))
     name = (endpoint.tls.server_name or address.host) if address.tls else None
     return await asyncio.open_connection(sock=stream, ssl=endpoint.context(), server_hostname=name)

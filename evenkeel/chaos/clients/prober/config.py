@@ -14,7 +14,7 @@ from evenkeel.kube.tls import Tls
 STOP_COMMAND = b"stop\n"  # the last line of a prober's standard input
 ON_PORT = " on port "  # in the description of a request
 TIMEOUT_S = 1.0  # Kubernetes' own objective for mutating calls
-REFERENCE = "reference"  # a kind of target that no fault affects; its failures are the measuring machine's
+REFERENCE = "reference"  # a kind of target that no fault affects; if it fails, the measuring machine is at fault
 LONG_TIMEOUT = "long-timeout"  # a kind of target that repeats another one, to find out whether it hangs
 OBSERVED_ONLY_KINDS = (REFERENCE, "prometheus", LONG_TIMEOUT)  # kinds of targets without a recovery objective
 
@@ -50,14 +50,19 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     probe: str = ""  # what is sent, for reports: "GET /healthz (readiness path)"
     functional: bool = False  # a real request that the user defined, as opposed to a check of reachability
     outside: bool = False  # it is sent from this machine, and not from a probe pod
-    from_profile: bool = False  # it must be sent, and its request may hold secrets
+    from_profile: bool = False  # the policy defines it, so it must be sent, and its request may hold secrets
     service_proxy: bool = False  # it passes through the API server, so it also fails when that does
-    further_port: int = 0  # its port, if that is not the main one; it can then fail a service, but never tests it
+    # The port number, if it is not the Service's main port. A failure there counts against the service, but a success
+    # is not enough to call the service tested.
+    further_port: int = 0
     example: dict[str, Any] = {}  # an entry of the policy's `probes` for the same port, without secrets
 
     @property
     def is_real(self) -> bool:
-        """Return whether it asks for more than a connect or a health check. `Sent.is_served` judges the response."""
+        """Return whether the request asks the application for real work, unlike a connect or a health check.
+
+        `Sent.is_served` decides from the responses whether the application did that work.
+        """
         return self.functional or (self.protocol == "http" and self.probe == self.request and not self.further_port)
 
     @property
@@ -96,7 +101,7 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
             headers={},
             identity=(),
             tls=Tls(),
-            body=self.body and HIDDEN,  # it tells a TCP request from a connect
+            body=self.body and HIDDEN,  # a placeholder, so that a TCP request can still be told from a plain connect
             expect="",
         )
 

@@ -104,7 +104,7 @@ class Prober:
         """Send new credentials for the API targets. It does nothing if they are unchanged or the prober has ended."""
         stdin = None if self._process is None else self._process.stdin
         with self._stdin_lock, contextlib.suppress(BrokenPipeError):
-            if stdin is not None and self._endpoint not in (None, endpoint):
+            if stdin is not None and self._endpoint not in (None, endpoint):  # None: stopped, or no API targets
                 self._endpoint = endpoint
                 stdin.write(msgspec.json.encode(endpoint) + b"\n")
                 stdin.flush()
@@ -113,7 +113,7 @@ class Prober:
         """Stop the process once its pending probes have finished or timed out. Do nothing if it has already exited."""
         if self._process is None:
             return
-        timeout_s = max((t.timeout_s for t in self._config.targets), default=1.0) + STOP_TIMEOUT_S
+        timeout_s = max((target.timeout_s for target in self._config.targets), default=1.0) + STOP_TIMEOUT_S
         if not self._stdin_lock.acquire(timeout=timeout_s):
             self._kill_reason = f"it did not read its input for {timeout_s:g} s and was killed"
             self._process.kill()

@@ -77,7 +77,10 @@ ERRORS = {
 
 
 class Sample(Call, frozen=True, array_like=True, kw_only=True):
-    """A call of the target `name` that was due at a fixed time. An inconclusive one has an `error` too."""
+    """The result of one probe of the target `name`, which was due at the time `scheduled`.
+
+    `error` is set for an inconclusive probe as well as for a failed one. `outcome.conclusive` tells them apart.
+    """
 
     seq: int
     scheduled: float
@@ -168,6 +171,7 @@ def read(path: Path) -> Recording:
         raise SamplesError(
             f"{path}: format {header.format!r}, wanted {FORMAT!r}; use the version of Evenkeel that wrote it"
         )
+    # The last line is the end marker if it is a JSON object, because samples are arrays.
     marker_at = rest.rfind(b"\n", 0, -1) + 1
     records, end = (rest[:marker_at], rest[marker_at:]) if rest.startswith(b"{", marker_at) else (rest, b"")
     suspended_s = None

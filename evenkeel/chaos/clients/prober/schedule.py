@@ -16,7 +16,7 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Outcome, Sample
 from evenkeel.kube.connection.endpoint import Endpoint
 
-TIMER_TOLERANCE_S = 0.0005  # the loop's timers count whole milliseconds: half of one early is on time
+TIMER_TOLERANCE_S = 0.0005  # the loop's timers have a resolution of 1 ms, so waking this early counts as on time
 CONNECTION_TYPES: dict[str, type[transport.Connection]] = {
     "http": http.HttpConnection,
     "grpc": grpc.GrpcConnection,
@@ -112,6 +112,7 @@ class ProbeScheduler:
                 connection.drop()
 
     async def _connection(self) -> transport.Connection:
+        """Return an idle connection that is still usable, or else open a new one."""
         while self._idle:
             connection = self._idle.pop(0)
             if connection.usable:
@@ -138,5 +139,5 @@ class ProbeScheduler:
         if not response.serving:
             return Outcome.NOT_SERVING
         if time.monotonic() - started > self._target.timeout_s:
-            return Outcome.UNSEEN  # this process did not run, or the timeout would have ended the wait
+            return Outcome.UNSEEN  # the timeout did not fire in time, so this process must have been stalled
         return Outcome.OK if self._expected in response.body else Outcome.CONTENT

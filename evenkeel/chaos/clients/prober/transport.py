@@ -1,4 +1,4 @@
-"""What the prober's protocols share: addresses, TCP and TLS connections, responses, and kinds of failure."""
+"""The code that the prober's protocols share: addresses, TCP and TLS connections, responses, and kinds of failure."""
 
 from __future__ import annotations
 

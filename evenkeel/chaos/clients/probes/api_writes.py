@@ -62,7 +62,7 @@ def _read(rest: Rest, run: str) -> list[StoredWrite]:
 
 def read_back(rest: Rest, run: str, samples: Sequence[Sample], *, restores: bool = False) -> ApiWrites:
     """Return the stored writes of a run whose probe has recorded `samples`, or why they can't be read."""
-    acknowledged = {s.seq for s in samples if s.ok}
+    acknowledged = {sample.seq for sample in samples if sample.ok}
     try:
         written = _read(rest, run)
         if acknowledged - {write.key for write in written}:  # the list may have been incomplete

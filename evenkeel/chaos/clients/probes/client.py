@@ -53,7 +53,7 @@ PROGRAM = "/evenkeel/prober"
 POLL_S = 0.3
 START_TIMEOUT_S = 30.0
 SIDECAR_TIMEOUT_S = 30.0  # in addition, for a pod with injected containers
-BLOCKED_AFTER_S = 5.0  # without a response, where a NetworkPolicy forbids the request
+BLOCKED_AFTER_S = 5.0  # a request that a NetworkPolicy forbids counts as blocked after this long without a response
 MAX_LAG_S = 3.0  # a log that is older does not show the current state
 FINAL_LOG_READ_TIMEOUT_S = 20.0  # for a client's node to respond again after the recovery
 LOG_OVERLAP_LINES = 50  # lines that each poll reads again
@@ -86,7 +86,11 @@ class Client:
         self._thread = threading.Thread(target=self._poll_log, name=f"client-{self.node}", daemon=True)
 
     def admitted_pod(self, lasts_s: float) -> dict[str, Any]:
-        """Return a manifest that the cluster admits. This creates nothing. Raises `KeptOutError` or `RestError`."""
+        """Return a manifest for the pod that the cluster admits in a dry run. Nothing is created.
+
+        Raises `KeptOutError` if the pod, its ConfigMap or its Secret would be rejected, or if a mesh proxy would make
+        one of its probes always succeed. Raises `RestError` if a request fails.
+        """
         source = {"secret": {"secretName": self.pod}} if self._is_confidential else {"configMap": {"name": self.pod}}
         pod = pod_manifest.render(
             self.placement,
@@ -97,7 +101,8 @@ class Client:
             command=[PROGRAM, *inside.arguments(self._key, lasts_s, self._local_targets())],
         )
         manifest, admitted = pod_manifest.admit(self._rest, self.placement, pod)
-        for kind in ("ConfigMap", "Secret") if self._is_confidential else ("ConfigMap",):
+        file_kinds = ["ConfigMap", "Secret"] if self._is_confidential else ["ConfigMap"]
+        for kind in file_kinds:
             pod_manifest.admit_files(self._rest, self.placement.namespace, kind, pod["metadata"])
         blind = next(filter(mesh.always_succeeds, self.targets), None)
         if blind is not None and (self.placement.in_mesh or mesh.is_member(admitted)):
@@ -109,9 +114,11 @@ class Client:
 
     @property
     def _is_confidential(self) -> bool:
+        """Whether the requests may hold secrets, and so must reach the pod in a Secret."""
         return any(target.from_profile for target in self.targets)
 
     def _local_targets(self) -> list[Target]:
+        """Return the targets, with the address of the pod's own node in the URLs of NodePorts."""
         address = f"[{self.placement.address}]" if ":" in self.placement.address else self.placement.address
         return [
             msgspec.structs.replace(target, url=target.url.replace(routes.NODE_PLACEHOLDER, address))
@@ -154,7 +161,11 @@ class Client:
         return next((pod for pod in pods if pod.name == self.pod), None)
 
     def wait_until_running(self) -> str:
-        """Wait for the sidecars and the log. Return an empty string, or the pod's state. Raises `RestError`."""
+        """Wait until the prober has written to its log and any sidecars are ready.
+
+        Return an empty string on success, and otherwise a description of the pod's state. Raises `RestError` if a
+        request fails.
+        """
         for _ in attempts(self.start_timeout_s, POLL_S):
             pod = self.read_pod()
             if pod is None:
@@ -189,7 +200,10 @@ class Client:
         return network_policy.obstacles(self._rest, self.placement, self.targets)
 
     def blocked_servers(self, obstacles: Sequence[network_policy.Obstacle]) -> set[str]:
-        """Wait for a response from each server behind an obstacle, and return those that send none."""
+        """Return the servers of `obstacles` that have not responded within `BLOCKED_AFTER_S` seconds.
+
+        This shows whether the cluster really enforces the NetworkPolicies that forbid the requests.
+        """
 
         def silent() -> set[str]:
             samples = self.recording().samples
@@ -208,7 +222,8 @@ class Client:
     def delete(self) -> None:
         """Delete the pod without a grace period, and its ConfigMap and Secret. Raises `RestError`."""
         query = {"fieldSelector": f"metadata.name={self.pod}"}  # the permissions are for collections
-        for kind in ("pods", "configmaps", *(["secrets"] if self._is_confidential else [])):
+        kinds = ["pods", "configmaps", "secrets"] if self._is_confidential else ["pods", "configmaps"]
+        for kind in kinds:
             self._rest.delete(resource_path(kind, self.placement.namespace), query, {"gracePeriodSeconds": 0})
 
     def start(self, poll_s: float = POLL_S, timeout_s: float = POLL_TIMEOUT_S) -> None:
@@ -254,7 +269,7 @@ class Client:
             self._lines |= {line.number: line for line in parsed}
             if parsed and responded - parsed[-1].written_at < self._clock_offset:
                 self._clock_offset = responded - parsed[-1].written_at
-                # The next line was not there yet: it is written an interval later.
+                # The offset is uncertain by the duration of the request, plus the interval between two log lines.
                 self.clock_error_s = responded - requested + inside.INTERVAL_S
         self.log_problem = ""
 
@@ -270,9 +285,9 @@ class Client:
             offset = self._clock_offset
             samples = [sample for line in self._lines.values() for sample in line.samples]
         converted = [
-            msgspec.structs.replace(s, scheduled=offset + s.scheduled, start=offset + s.start)
-            for s in samples
-            if offset + s.scheduled >= self._ready_at
+            msgspec.structs.replace(sample, scheduled=offset + sample.scheduled, start=offset + sample.start)
+            for sample in samples
+            if offset + sample.scheduled >= self._ready_at
         ]
         return Recording(targets=self.targets, samples=by_target(converted, self.targets))
 
@@ -327,7 +342,7 @@ def _make_evictable(pod: dict[str, Any], config_map: Object) -> None:
 
 
 def removals(cluster: Cluster, run: str, targets: Sequence[Target], namespace: str) -> Iterator[Rollback]:
-    """Yield the rollbacks that remove all that a run's clients create for `targets`."""
+    """Yield the rollbacks that delete the probe pods of `run`, their ConfigMaps, and any Secrets for `targets`."""
     yield rollback(remove, "remove the pods that probe from inside", cluster, {"run": run, "namespace": namespace})
     if any(target.from_profile for target in targets):
         yield rollback(remove_requests, "remove the probes' Secrets", cluster, {"run": run, "namespace": namespace})

@@ -1,7 +1,8 @@
 """Asks the scheduler whether a node is cordoned, for an account that may not read nodes.
 
-A trial pod demands that node and a label that no node has, so it never runs. The scheduler checks cordons and taints
-before labels, and reports the first check that fails.
+A trial pod is created that requires both that node and a label that no node has, so the pod never runs. The scheduler
+checks cordons and taints before labels, and reports the first check that fails. Its message therefore shows whether the
+node is cordoned.
 
 Source: Kubernetes documentation, "Scheduler Configuration", section "Scheduling plugins".
 """
@@ -31,14 +32,16 @@ CLOSED = ("were unschedulable", "untolerated taint")
 
 
 def refusals(context: ExperimentContext, pods: Iterable[Pod]) -> list[Refusal]:
-    """Return a refusal for each node that may be the only one for the replacement of a pod, and would not take it.
+    """Return a refusal for each cordoned or tainted node that may be the only place for a pod's replacement.
 
-    A run that can read nodes has checked them already. One that has not begun must not create a pod.
+    Only a run that is confined to a namespace is checked here, because other runs have already read the nodes. The
+    check creates a pod, so it is also skipped until the run holds its Lease.
     """
     if not (context.cluster.confined_to and safety_session.holds_lease(context.cluster)):
         return []
     refused = []
-    for node, pod in {pod.spec.node_name: pod for pod in pods if may_need_its_node(pod)}.items():
+    pod_by_node = {pod.spec.node_name: pod for pod in pods if may_need_its_node(pod)}
+    for node, pod in pod_by_node.items():
         try:
             reason = _scheduler_response(context, pod)
         except RestError as error:

@@ -1,4 +1,4 @@
-"""A workload's own health checks: the default probes, and how a user's request is distinguished from them."""
+"""Reads a workload's own health checks, to use them as default probes and to tell them from a user's real requests."""
 
 from __future__ import annotations
 
@@ -26,9 +26,10 @@ class HealthCheck(NamedTuple):
 
 
 def health_checks_at_port(port: int | str, template: PodTemplate) -> Iterator[HealthCheck]:
-    """Yield the HTTP, HTTPS and gRPC checks that kubelets send to this container port.
+    """Yield the HTTP, HTTPS and gRPC checks that the kubelet sends to this container port.
 
-    Liveness comes first: a terminating pod may report that it is not ready, and serve on until every proxy knows.
+    Liveness checks come first, because they are the better default probe. A terminating pod may fail its readiness
+    check on purpose while it keeps serving requests.
     """
     number = port_number(port, template)
     for _, probe in _probes(template, "liveness", "readiness"):
@@ -69,7 +70,10 @@ def classify_target(target: Target, template: PodTemplate, *, by_user: bool) -> 
 
 
 def _role(path: str, template: PodTemplate) -> str:
-    """Return which health check a path belongs to, also behind a gateway's prefix; empty for none."""
+    """Return "readiness", "liveness", "startup" or "health" if `path` is a health check, or else an empty string.
+
+    Only the end of the path must match, because a gateway may add a prefix.
+    """
     probes = _probes(template, "readiness", "liveness", "startup")
     paths = [(role, probe_path) for role, probe in probes for probe_path in _paths(probe)]
     paths += [("health", probe_path) for probe_path in CONVENTIONAL_PATHS]

@@ -1,6 +1,6 @@
-"""Copies of a caller's probes with a long timeout, which tell a caller that hangs from one that fails or is slow.
+"""Adds copies of a calling service's probes with a long timeout, to tell a hang from a failure or a slow response.
 
-The probes themselves keep their timeout, because outages and stop conditions are measured with it.
+The original probes keep their timeout, because outages and stop conditions are measured with it.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ INTERVAL_S = 0.5
 
 
 def with_copies(context: ExperimentContext, targets: Sequence[Target]) -> list[Target]:
-    """Return `targets`, and one copy of each distinct request among them to the caller of an edge."""
+    """Return `targets`, plus a long-timeout copy of each distinct request to a caller in `context.edges`."""
     callers = {str(edge.caller) for edge in context.edges}
     distinct: dict[object, Target] = {}
     for target in targets:

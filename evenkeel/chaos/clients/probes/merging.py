@@ -1,7 +1,8 @@
-"""Makes one series of samples for each target out of those of several probe pods, which come and go.
+"""Merges the samples of several probe pods, which may be replaced over time, into one series for each target.
 
-A probe pod may be the cause of its own failures. These are left out, together with its successes right after them, so
-that another pod must cover that time or it becomes a gap. Times are seconds on this machine's monotonic clock.
+A probe may fail because of its own pod, for example while the pod's node shuts down. Such failures are left out, and so
+are that pod's successes right after them. That period is then covered by another pod, or becomes a gap in the
+measurement. Times are seconds on this machine's monotonic clock.
 """
 
 from __future__ import annotations
@@ -23,7 +24,9 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Recording, Sample
 
 MARGIN_S = 5.0  # how long before and after a sign of trouble a pod's failures may be its own
-PERIOD_S = 5.0  # the worst pod is chosen for this long; the worst of each request would inflate a share of failures
+# The pod with the most failures is chosen once for each period of this length. Choosing the worst result for each
+# single probe would inflate the share of failures.
+PERIOD_S = 5.0
 
 
 class Witness:
@@ -32,7 +35,8 @@ class Witness:
     def __init__(self) -> None:
         self._doubts: list[Interval] = []
         self._lags: list[Interval] = []
-        self._blind_until: dict[str, float] = {}  # for the targets that it has reached
+        # For each target that the pod has reached at least once: the time until which its successes are ignored.
+        self._blind_until: dict[str, float] = {}
 
     def doubt(self, start: float, end: float) -> None:
         """Record that the pod was lost, or its node not Ready, from `start` to `end`."""
@@ -43,27 +47,36 @@ class Witness:
         self._lags = _with(self._lags, start, end)
 
     def counts(self, target: Target, sample: Sample, *, any_succeeded: bool) -> bool:
-        """Return whether a conclusive sample counts. Pass each one once, in order of schedule.
+        """Return whether a conclusive sample of this pod is evidence about its target.
 
-        `any_succeeded` says that some pod reached the target at that time.
+        Call this once for each sample, in order of schedule. `any_succeeded` says whether any pod reached the target at
+        that time. A failure does not count in these cases:
+
+        - The pod has never reached the target.
+        - The pod was in doubt at that time (see `doubt`).
+        - The pod's log was lagging at that time (see `lagged`), and another pod reached the target.
         """
         if sample.ok:
             return sample.scheduled > self._blind_until.setdefault(target.name, -inf)
         if target.name not in self._blind_until:  # a new node may not have the routes of Services yet
             return False
         trouble = [*self._doubts, *self._lags] if any_succeeded else self._doubts
-        if any(each.start < sample.end and sample.scheduled < each.end for each in trouble):
+        if any(period.start < sample.end and sample.scheduled < period.end for period in trouble):
             self._blind_until[target.name] = sample.scheduled + max(MARGIN_S, SUCCESS_THRESHOLD * target.interval_s)
             return False
         return True
 
 
 def _with(intervals: Sequence[Interval], start: float, end: float) -> list[Interval]:
+    """Return `intervals` merged with the period from `start` to `end`, widened by `MARGIN_S` on both sides."""
     return merge_intervals([*intervals, Interval(start - MARGIN_S, end + MARGIN_S)])
 
 
 class Merger:
-    """Puts the samples of all pods on one schedule from `zero`, which moves each by half an interval at most."""
+    """Aligns the samples of all pods to one schedule that begins at the time `zero`.
+
+    Each sample moves to the nearest slot of that schedule, which is at most half an interval away.
+    """
 
     def __init__(self, targets: Sequence[Target], zero: float) -> None:
         self._targets = targets
@@ -72,7 +85,11 @@ class Merger:
         self._written = [0] * len(targets)
 
     def merge(self, recordings: Sequence[tuple[Witness, Recording]], until: float) -> Iterator[Sample]:
-        """Yield the samples from the previous call's `until` to this one's. There is none where no pod counts."""
+        """Yield at most one sample for each target and slot, from the previous call's `until` up to this one's.
+
+        Within each `PERIOD_S`, the samples of the pod with the most failures are used, and the other pods fill its
+        gaps. A slot stays empty if no pod has a sample that counts.
+        """
         stalls = [find_stalls(recording.samples.values()) for _, recording in recordings]
         for index, target in enumerate(self._targets):
             slots = range(self._next_slot[index], floor((until - self._zero) / target.interval_s) + 1)
@@ -88,15 +105,17 @@ class Merger:
             periods: dict[float, dict[Witness, dict[int, Sample]]] = defaultdict(lambda: defaultdict(dict))
             for witness, slot, sample in due:
                 if witness.counts(target, sample, any_succeeded=slot in succeeded):
-                    periods[(slot - slots.start) * target.interval_s // PERIOD_S][witness][slot] = sample
+                    period = (slot - slots.start) * target.interval_s // PERIOD_S
+                    periods[period][witness][slot] = sample
             for _, by_witness in sorted(periods.items()):
                 chosen: dict[int, Sample] = {}
-                for samples in sorted(by_witness.values(), key=_failures):
+                for samples in sorted(by_witness.values(), key=_failures):  # the worst pod is last, so it wins
                     chosen |= samples
                 for slot, sample in sorted(chosen.items()):
                     yield self._moved(sample, index, self._zero + slot * target.interval_s)
 
     def _moved(self, sample: Sample, target: int, due: float) -> Sample:
+        """Return the sample shifted to the time `due`, with the next sequence number of the target at that index."""
         seq = self._written[target]
         self._written[target] += 1
         return replace(sample, seq=seq, scheduled=round(due, 6), start=round(due + sample.start - sample.scheduled, 6))

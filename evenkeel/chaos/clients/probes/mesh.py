@@ -33,7 +33,7 @@ def _may_redirect(container: Container) -> bool:
 
 
 def opt_ins(entries: Mapping[str, str], keys: tuple[str, ...]) -> dict[str, str]:
-    """Return those of a pod's labels or annotations with which it asks for a proxy, and none that decline one."""
+    """Return the labels or annotations among `keys` that request a mesh proxy. Values that opt out are left out."""
     return {key: value for key, value in entries.items() if key in keys and value not in ("false", "disabled", "none")}
 
 
@@ -43,5 +43,9 @@ def always_succeeds(target: Target) -> bool:
 
 
 def can_carry(target: Target) -> bool:
-    """Return whether a request from within a mesh measures its service. One to a node port would go without mTLS."""
+    """Return whether the request measures its service when it is sent from a pod in a mesh.
+
+    A plain connect does not, because the pod's proxy always accepts it. A request to a NodePort does not either,
+    because it would be sent without mTLS.
+    """
     return not always_succeeds(target) and NODE_PLACEHOLDER not in target.url

@@ -1,4 +1,4 @@
-"""Finds the NetworkPolicies that keep the probe pods out, and writes those that admit them. It applies none.
+"""Finds the NetworkPolicies that block the probe pods, and generates policies that allow them. It applies nothing.
 
 Source: Kubernetes documentation, "Network Policies".
 """
@@ -33,7 +33,7 @@ NAME = "evenkeel-probes"
 
 
 class Endpoint(NamedTuple):
-    """The pods at one end of a connection. A server is named like its Service, and has a port."""
+    """The pods at one end of a connection. For a server, `name` identifies its Service and `port` is set."""
 
     name: str
     namespace: str
@@ -47,7 +47,11 @@ ISTIOD = Endpoint("the mesh's control plane", "istio-system", {"app": "istiod", 
 
 
 class Obstacle(NamedTuple):
-    """A policy that isolates one end of the connections to a server, while no policy allows them."""
+    """A NetworkPolicy that blocks the probe pods' connections to `server`, in the given direction.
+
+    The policy isolates the server (Ingress) or the probe pods (Egress), and no policy has a rule that allows the
+    connection.
+    """
 
     server: str
     direction: Direction
@@ -60,7 +64,11 @@ def server_of(target: Target) -> str:
 
 
 def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> list[Obstacle]:
-    """Return what keeps a probe pod from its targets, if the cluster enforces it. Raises `RestError`."""
+    """Return the NetworkPolicies that would block a probe pod, if the cluster enforces them.
+
+    The connections that are checked are those to the cluster's DNS, to the targets and, in a mesh, to Istio's control
+    plane. Raises `RestError` if a request fails.
+    """
 
     @cache
     def policies(namespace: str) -> list[NetworkPolicy]:
@@ -90,9 +98,10 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
         for rule in (rule for policy in isolating for rule in rules_of(policy, direction)):
             ports = [match_port(port, Peer(), server.port, server.protocol) > Match.NO for port in rule.ports or ()]
             peers = [covers(peer, own, other) for peer in rule.from_ or rule.to or ()]
-            if any(ports or [True]) and any(peers or [True]):
+            # A rule without ports allows every port, and a rule without peers allows every peer.
+            if (not ports or any(ports)) and (not peers or any(peers)):
                 return []
-        return [Obstacle(server.name, direction, policy) for policy in isolating[:1]]
+        return [Obstacle(server.name, direction, isolating[0])] if isolating else []
 
     probe = Endpoint("", placement.namespace, placement.labels)
     found = [*blocking("Egress", DNS), *(blocking("Egress", ISTIOD) if placement.in_mesh else ())]
@@ -104,11 +113,17 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
 
 
 def _servers(rest: Rest, reference: str, number: int) -> Iterator[Endpoint]:
+    """Yield an endpoint for each pod behind the Service NAMESPACE/NAME, except pods on the host network.
+
+    `number` is the Service's port or node port. Each endpoint has the container port that it leads to.
+    """
     namespace, _, name = reference.partition("/")
     pods = rest.readable_items(resource_path("pods", namespace), Pod)
     for service in rest.readable_items(resource_path("services", namespace), Service):
         target = next((port.target for port in service.spec.ports or () if number in (port.port, port.node_port)), 0)
-        for pod in pods if service.name == name else ():
+        if service.name != name:
+            continue
+        for pod in pods:
             if matches_map(service.spec.selector, pod.labels) and not pod.spec.host_network:
                 pod_port = health.port_number(target or number, PodTemplate(spec=pod.spec))
                 yield Endpoint(reference, namespace, pod.labels, pod_port)
@@ -121,9 +136,10 @@ def ingress_rule(namespace: str) -> dict[str, Any]:
 
 
 def remedy(found: Iterable[Obstacle], ingress: Mapping[str, Any]) -> list[dict[str, Any]]:
-    """Return the NetworkPolicies that let the probe pods out, and admit them by the rule `ingress`.
+    """Return NetworkPolicy manifests that remove the obstacles. `ingress` is the rule that admits the probe pods.
 
-    They select only pods that are isolated already, because any other pod would lose the rest of its clients.
+    Each manifest selects only pods that are already isolated. Selecting any other pod would isolate it, and so cut off
+    its other clients.
     """
     manifests = {}
     for _, direction, policy in found:
@@ -159,7 +175,10 @@ def exemptions(policies: Iterable[NetworkPolicy], addresses: Iterable[str]) -> l
 
 
 def advice(found: Sequence[Obstacle], namespace: str) -> str:
-    """Return the sentences that name the obstacles and their remedy. That is JSON, which survives line wrapping."""
+    """Return a message that names the blocking NetworkPolicies and gives the manifests that fix them.
+
+    The manifests are JSON, because line wrapping in a terminal would break YAML.
+    """
     policies = join_truncated(sorted({f"{obstacle.policy.namespace}/{obstacle.policy.name}" for obstacle in found}))
     servers = join_truncated(sorted({obstacle.server for obstacle in found}))
     manifest = json.dumps({"apiVersion": "v1", "kind": "List", "items": remedy(found, ingress_rule(namespace))})

@@ -27,7 +27,7 @@ MAX_NODES_OF_UNKNOWN_ARCHITECTURE = 4  # each wrong guess costs a pod start
 
 
 class Placement(msgspec.Struct, frozen=True):
-    """Where a probe pod may run: a node, an image that the node has, and the namespace for the pod."""
+    """The node, image and namespace with which a probe pod may run. `name` and `address` are the node's."""
 
     name: str
     address: str
@@ -49,15 +49,20 @@ class Placement(msgspec.Struct, frozen=True):
 
 
 def candidates(context: ExperimentContext, avoided: Collection[str], near: str = "") -> list[Placement]:
-    """Return the nodes and images with which a probe pod may run, best first. All have the same namespace.
+    """Return the possible placements of a probe pod, best first, leaving out the `avoided` nodes.
 
-    That is the application's if the run is confined to it, or if the application is in a service mesh. A confined run
-    can't read nodes. It takes the nodes and images of the application's pods, and tries each architecture in turn.
+    All placements have the same namespace. If the run is confined to a namespace, it is that one. Otherwise it is the
+    policy's `probe_pods.namespace` if set, the application's namespace if the application is in a service mesh, or
+    Evenkeel's own.
+
+    A confined run can't read nodes. It takes the nodes and images of the application's pods, and gets a placement for
+    each supported architecture.
 
     Raises:
         RestError: Nodes or pods can't be listed.
     """
-    member, settings = mesh_member(context), context.cluster.probe_pods
+    member = mesh_member(context)
+    settings = context.cluster.probe_pods
     if context.cluster.confined_to:
         found = _on_application_nodes(context, avoided, near)
     elif settings.namespace:
@@ -82,7 +87,11 @@ def best(placements: Sequence[Placement], count: int) -> list[Placement]:
 
 
 def mesh_member(context: ExperimentContext) -> dict[str, Any] | None:
-    """Return a pod whose service mesh the probe pods join, or None. Raises `RestError`."""
+    """Return the manifest of an application pod that is in a service mesh, or None if there is none.
+
+    The probe pods join that pod's mesh. Namespaces in which this account may not create and delete pods are skipped.
+    Raises `RestError` if a request fails.
+    """
     rest = context.rest
     for namespace in dict.fromkeys(app.namespace for app in context.applications):
         pods = rest.items(resource_path("pods", namespace), dict)
@@ -99,12 +108,19 @@ def mesh_member(context: ExperimentContext) -> dict[str, Any] | None:
 
 
 def usable(context: ExperimentContext, targets: Sequence[Target]) -> list[Target]:
-    """Return those of the requests that show anything from where the probe pods run. Raises `RestError`."""
+    """Return the targets that the probe pods can measure: all, or in a mesh only those that `mesh.can_carry`.
+
+    Raises `RestError` if a request fails.
+    """
     through_proxy = [target for target in targets if mesh.can_carry(target)]
     return through_proxy if len(through_proxy) < len(targets) and mesh_member(context) else list(targets)
 
 
 def _on_application_nodes(context: ExperimentContext, avoided: Collection[str], near: str) -> list[Placement]:
+    """Return placements for a run that can't read nodes, derived from the application's Ready pods.
+
+    A node's architecture is then unknown, so each node gets one placement for each supported architecture.
+    """
     listed = context.rest.items(resource_path("pods", context.cluster.confined_to), dict)  # with all their fields
     manifests = {text(pod, "metadata.name"): pod for pod in listed}
     by_node: dict[str, Placement] = {}
@@ -129,6 +145,7 @@ def _main_container(pod: dict[str, Any], own: Collection[str]) -> dict[str, Any]
 
 
 def _beside(placement: Placement, pod: dict[str, Any], own: Collection[str] = ()) -> Placement:
+    """Return the placement with the namespace, pull secrets, user, groups and tolerations of an application `pod`."""
     security = mapping(pod, "spec.securityContext") | mapping(_main_container(pod, own), "securityContext")
     ids = {key: security.get(key) for key in ("runAsUser", "runAsGroup", "fsGroup")}
     identity = {key: value for key, value in ids.items() if value and value not in mesh.PROXY_USERS}
@@ -160,6 +177,7 @@ def find(rest: Rest, avoided: Collection[str], near: str = "") -> list[Placement
         and node.image
     ]
     nodes.sort(key=lambda node: (node.name != near, node.control_plane, node.spec.unschedulable, node.name))
+    # Keep the best node first. Among the others, prefer workers, and then nodes in another zone than the first.
     ordered = nodes[:1] + sorted(nodes[1:], key=lambda node: (node.control_plane, node.zone == nodes[0].zone))
     return [
         Placement(

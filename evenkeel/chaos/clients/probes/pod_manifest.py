@@ -1,4 +1,4 @@
-"""Builds a probe pod that its namespace admits, and that leaves the application the quota that it needs."""
+"""Builds a probe pod manifest that passes admission and does not use up the quota that the application needs."""
 
 from __future__ import annotations
 
@@ -57,15 +57,18 @@ def render(placement: Placement, name: str, labels: Mapping[str, str], **values:
 
 
 def admit(rest: Rest, placement: Placement, pod: Manifest) -> tuple[Manifest, Pod]:
-    """Return the first variant of the pod that passes a server-side dry run, and what admission makes of it.
+    """Return the first variant of the pod that passes a server-side dry run, and the pod as admission changed it.
+
+    The variants are tried in this order: the default user, the application's user and groups, no user, and the
+    application's user with only the application's tolerations. A `run_as_user` in the policy applies to all of them.
 
     Raises:
-        KeptOutError: None does, or the pod would disturb the application.
+        KeptOutError: No variant passes, or the pod would disturb the application.
         RestError: A request failed.
     """
     namespace = placement.namespace
     limit_ranges = rest.readable_items(resource_path("limitranges", namespace), LimitRange)
-    bounds = [item for limit_range in limit_ranges for item in limit_range.spec.limits or ()]
+    bounds = [bound for limit_range in limit_ranges for bound in limit_range.spec.limits or ()]
     chosen = {"runAsUser": user, "runAsGroup": user} if (user := placement.settings.run_as_user) else {}
     preferred = _variant(pod, chosen or DEFAULT_IDENTITY, bounds)
     if not bounds:  # throttling would look like an outage, so there is a CPU limit only where one is demanded
@@ -102,6 +105,7 @@ def admit_files(rest: Rest, namespace: str, kind: str, metadata: Manifest) -> No
 
 
 def _variant(pod: Manifest, identity: Mapping[str, int], bounds: Sequence[Manifest]) -> Manifest:
+    """Return a copy of the pod that runs as `identity`, with resources that fit the LimitRange entries `bounds`."""
     variant = copy.deepcopy(pod)
     [container] = variant["spec"]["containers"]
     variant["spec"]["securityContext"] |= identity
@@ -117,13 +121,14 @@ def resources_within(bounds: Sequence[Manifest]) -> dict[str, dict[str, str]]:
     """
 
     def values(field: str, resource: str) -> list[Fraction]:
-        return [quantity(value) for item in bounds if (value := quantities(item, field).get(resource))]
+        return [quantity(value) for bound in bounds if (value := quantities(bound, field).get(resource))]
 
     requests, limits = {}, {}
     for resource, (wanted_request, wanted_limit, unit) in RESOURCES.items():
         scale = quantity(f"1{unit}")
         minimums = [math.ceil(value / scale) for value in values("min", resource)]
-        limit = min([max([wanted_limit, *minimums]), *(value // scale for value in values("max", resource))])
+        maximums = [value // scale for value in values("max", resource)]
+        limit = min([max([wanted_limit, *minimums]), *maximums])
         by_ratio = [math.ceil(limit / ratio) for ratio in values("maxLimitRequestRatio", resource)]
         requests[resource] = f"{min(limit, max([wanted_request, *minimums, *by_ratio]))}{unit}"
         limits[resource] = f"{limit}{unit}"
@@ -131,6 +136,7 @@ def resources_within(bounds: Sequence[Manifest]) -> dict[str, dict[str, str]]:
 
 
 def _require_no_service(rest: Rest, namespace: str, probe: Pod) -> None:
+    """Raise `KeptOutError` if a Service selects the probe pod, and so would send real traffic to it."""
     for service in rest.readable_items(resource_path("services", namespace), Service):
         if matches_map(service.spec.selector, probe.labels):
             raise KeptOutError(

@@ -1,4 +1,4 @@
-"""Creates and removes probe pods. The journal has their removal before the first one exists."""
+"""Creates and removes probe pods. Their removal is recorded in the rollback journal before the first is created."""
 
 from __future__ import annotations
 
@@ -16,11 +16,14 @@ from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.rest import RestError
 
 LIFETIME_S = 3600.0  # a pod then ends by itself, even if nobody is left to remove it
-MAX_FAILED_NODES = 3  # the cause is then not the node
+MAX_FAILED_NODES = 3  # if pods fail on this many nodes, trying further nodes won't help
 
 
 class ProbePods:
-    """Pods that all send the same requests, until `close`. Blocks may come and go meanwhile."""
+    """A group of probe pods that all send the same requests.
+
+    The pods run until `close`, so they can outlast several faults. The clean-up after a fault does not remove them.
+    """
 
     def __init__(
         self,
@@ -39,16 +42,19 @@ class ProbePods:
         self._removal = ExitStack()
 
     def start(self, candidates: Sequence[Placement], count: int) -> list[Client]:
-        """Return at least one and up to `count` running pods, on the first nodes where they work.
+        """Start pods on the first `candidates` where they work, until `count` are running. Return all running pods.
+
+        There may be fewer than `count`, for example if a quota has no room for more, but there is at least one.
 
         Raises:
-            RestError: None starts. The errors of `create` are raised too.
+            RestError: No pod starts. The errors of `create` are raised too.
         """
         problems: dict[str, str] = {}
-        finished_nodes: set[str] = set()
-        while (
-            candidates and (running := len(self.clients)) < count and len(finished_nodes) < running + MAX_FAILED_NODES
-        ):
+        finished_nodes: set[str] = set()  # a pod has started or failed there, so no other architecture is tried
+        while candidates:
+            running = len(self.clients)
+            if running >= count or len(finished_nodes) >= running + MAX_FAILED_NODES:
+                break
             tried = placements.best(candidates, count - running)
             try:
                 for placement in tried:
@@ -72,7 +78,9 @@ class ProbePods:
         return self.clients
 
     def create(self, placement: Placement, *, evictable: bool = False) -> Client:
-        """Create one pod without waiting for it. After a failed request it is in `clients`, because it may exist.
+        """Create one pod without waiting for it to start.
+
+        If a request fails, the pod stays in `clients`, because it may have been created anyway.
 
         Raises:
             KeptOutError: A policy of the cluster keeps it out.

@@ -57,10 +57,13 @@ def pages(rest: Rest, app: Application, wanted: Sequence[str], path: str = "/") 
     """
     targets = _on_each_route(rest, app, wanted, partial(_page, path))
     main = [target for target in targets if not app.service or target.service == f"{app.namespace}/{app.service}"]
-    return main and [*main, *_further_pages(rest, app, wanted, path, main[0])]
+    if not main:
+        return []
+    return [*main, *_further_pages(rest, app, wanted, path, main[0])]
 
 
 def _further_pages(rest: Rest, app: Application, wanted: Sequence[str], path: str, main: Target) -> Iterator[Target]:
+    """Yield one GET request for each HTTP container port that the request `main` does not already reach."""
     services, template = services_of(rest, app)
     ports = [(service, port) for service in services for port in service.tcp_ports()]
     covered = {
@@ -70,25 +73,38 @@ def _further_pages(rest: Rest, app: Application, wanted: Sequence[str], path: st
     }
     for service, port in ports:
         number = health.port_number(port.target, template)
-        if number not in covered and (request := _page(path, [port], template)):
-            for target in list(_by_route(app, service, template, request, wanted).values())[:1]:
-                covered.add(number)
-                further = msgspec.structs.replace(target, name=f"{target.name}:{port.port}", further_port=port.port)
-                yield health.classify_target(further, template, by_user=False)
+        if number in covered or not (request := _page(path, [port], template)):
+            continue
+        if targets := list(_by_route(app, service, template, request, wanted).values()):
+            target = targets[0]  # one route is enough for a further port
+            covered.add(number)
+            further = msgspec.structs.replace(target, name=f"{target.name}:{port.port}", further_port=port.port)
+            yield health.classify_target(further, template, by_user=False)
 
 
 _Request = tuple[ServicePort, health.HealthCheck]
 
 
 def _health_check(text: str, ports: Sequence[ServicePort], template: PodTemplate) -> _Request:
+    """Return the Service's first port and the check to send to it.
+
+    The check is the workload's own health check without TLS, or else a TCP connect. If the response must contain `text`
+    and that check is not HTTP, it is `GET /` instead.
+    """
     checks = health.health_checks_at_port(ports[0].target, template)
     connect = health.HealthCheck("tcp", "", {})
     check = next((check for check in checks if check.scheme != "https"), connect)  # probe pods have no TLS
-    return ports[0], health.HealthCheck("http", "/", {}) if text and check.scheme != "http" else check
+    if text and check.scheme != "http":
+        check = health.HealthCheck("http", "/", {})
+    return ports[0], check
 
 
 def _page(path: str, ports: Sequence[ServicePort], template: PodTemplate) -> _Request | None:
-    """The home page of an exporter or of a management port says nothing about the application."""
+    """Return the first HTTP port among `ports` with a GET request for `path`, or None if there is no such port.
+
+    For the path "/", metrics and management ports are skipped, because their home page says nothing about the
+    application. A port after the first must be declared as HTTP (see `_declared_scheme`).
+    """
     own = [port for port in ports if path != "/" or MANAGEMENT_PORT_WORDS.isdisjoint(port.name.split("-"))]
     for port in own:
         if _scheme(port, template) == "http" and (port is own[0] or _declared_scheme(port) == "http"):
@@ -97,11 +113,13 @@ def _page(path: str, ports: Sequence[ServicePort], template: PodTemplate) -> _Re
 
 
 def _declared_scheme(port: ServicePort) -> str:
+    """Return the scheme that a port's `appProtocol`, name or number indicates, or "tcp" if none does."""
     words = (port.app_protocol, *port.name.split("-"), {80: "http", 443: "https"}.get(port.port))
     return next((scheme for word in words for scheme in ("http", "https", "grpc") if word == scheme), "tcp")
 
 
 def _scheme(port: ServicePort, template: PodTemplate) -> str:
+    """Return the scheme of the kubelet's health check on this port, or else the port's declared scheme."""
     return next((check.scheme for check in health.health_checks_at_port(port.target, template)), _declared_scheme(port))
 
 
@@ -111,7 +129,10 @@ def _headers(port: ServicePort, template: PodTemplate) -> dict[str, str]:
 
 
 def _example(port: ServicePort, template: PodTemplate) -> dict[str, Any]:
-    """Return an entry of `probes` for the port. Of gRPC, a probe can only send the health check."""
+    """Return an example entry of the policy's `probes` for the port.
+
+    The entry is empty for a gRPC port, because the health check is the only gRPC request that a probe can send.
+    """
     scheme = _scheme(port, template)
     if scheme == "grpc":
         return {}
@@ -131,6 +152,10 @@ def _on_each_route(
     choose: Callable[[Sequence[ServicePort], PodTemplate], _Request | None],
     expect: str = "",
 ) -> list[Target]:
+    """Return one target for each `wanted` route, from the first Service of the application that offers it.
+
+    `choose` selects the port and the request for a Service, or returns None to skip that Service.
+    """
     services, template = services_of(rest, app)
     by_route: dict[str, Target] = {}
     for service in services:
@@ -154,6 +179,7 @@ def services_of(rest: Rest, app: Application) -> tuple[list[Service], PodTemplat
 def _by_route(
     app: Application, service: Service, template: PodTemplate, request: _Request, wanted: Sequence[str]
 ) -> dict[str, Target]:
+    """Return a target for `request` on each `wanted` route that the Service offers, by route."""
     port, check = request
     return {
         route: msgspec.structs.replace(

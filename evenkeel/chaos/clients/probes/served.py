@@ -34,7 +34,7 @@ class Sent(NamedTuple):
 
     @property
     def has_response(self) -> bool:
-        """Whether any call got through, even if it was rejected. The error of a proxy does not show that."""
+        """Whether the application responded to any call, even with an error. A proxy's 502 to 504 does not count."""
         return any(call.ok or _status(call) not in (0, *_FROM_A_PROXY) for call in self.calls)
 
     @property
@@ -51,7 +51,8 @@ class Sent(NamedTuple):
 def can_measure(sent: Sequence[Sent], *, accepted: bool) -> bool:
     """Return whether the requests to one service can show the effect of a fault.
 
-    A connect to a service that fails every HTTP request counts only if the policy has `accepted` so little.
+    At least one request must have succeeded. If the service was sent HTTP requests and only a TCP probe succeeded, that
+    is enough only if `accepted` says that the policy accepts such weak evidence.
     """
     http = [request for request in sent if request.target.protocol == "http"]
     working = [request for request in sent if request.has_succeeded]
@@ -59,7 +60,11 @@ def can_measure(sent: Sequence[Sent], *, accepted: bool) -> bool:
 
 
 def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> ServiceResult:
-    """Return what the requests show about the service `name`. The policy allows probe pods these `routes`."""
+    """Return whether the requests have tested the service `name`, only reached it, or not reached it.
+
+    Unless the service was tested, the result suggests a change of the policy where possible. `routes` are the routes
+    that the policy's `inside` allows the probe pods to use.
+    """
     if served := dict.fromkeys(request.target.request for request in sent if request.is_served):
         return ServiceResult(name=name, evidence=Evidence.TESTED, detail=", ".join(served))
     if not sent and not set(ROUTES).issubset(routes):
@@ -93,6 +98,7 @@ def _response(calls: Sequence[Call]) -> str:
 
 
 def _suggested_policy(request: Sent) -> dict[str, Any]:
+    """Return a policy fragment with a probe that is more likely to work, judging by the statuses received."""
     probe = dict(request.target.example)
     statuses = {_status(call) for call in request.calls} - {0}
     wants_login = statuses & _ASKS_FOR_LOGIN or request.target.probe.endswith(LOGIN_PAGE)

@@ -1,7 +1,8 @@
-"""Sends requests to Services as real clients do, for as long as several faults take.
+"""Sends requests to Services in the ways that real clients do, over a period that can span several faults.
 
-Each request is sent on new connections, on kept-alive ones without retries, and in a session with cookies. The probe
-pods wait for `HANG_S` whatever a request's own timeout is, so that a late response differs from none.
+A real HTTP request is sent in up to three ways: on new connections, on kept-alive connections without retries, and in a
+session with cookies. The probers wait `HANG_S` for a response regardless of the request's own timeout, so that a late
+response can be told from no response.
 """
 
 from __future__ import annotations
@@ -42,9 +43,10 @@ HANG_S = 10.0  # the longest timeout that a probe pod supports
 DEFAULT_TIMEOUT_S = 2.0
 HEALTH_INTERVAL_S = 0.25  # a database may start a process for each connection
 SESSION_INTERVAL_S = 0.5
-MAX_INTERVAL_S = RESOLUTION_S / 2  # of new connections; with fewer, every pause between two might hide an outage
-TRIAL_S = 1.5  # for which a request that nobody has defined must succeed before it is used
-WARM_UP_S = 60.0  # for which a service with new containers may keep failing, before that counts as lasting
+# The longest interval between requests on new connections. A longer pause between two requests might hide an outage.
+MAX_INTERVAL_S = RESOLUTION_S / 2
+TRIAL_S = 1.5  # how long a default request must keep succeeding before it is used
+WARM_UP_S = 60.0  # how long a service with new containers may keep failing before the failure counts as permanent
 POLL_S = 0.5
 READ_TIMEOUT_S = 5.0
 KEPT_ALIVE = " (kept alive)"
@@ -52,14 +54,14 @@ WITH_COOKIES = " (with cookies)"
 
 
 class Series(Struct, frozen=True):
-    """The calls of one request in one manner."""
+    """The calls of one request that was sent in one way, such as on kept-alive connections."""
 
     target: Target
     history: CallHistory
 
 
 class Choice(Struct, frozen=True):
-    """The requests to send, and the failed calls of the default requests that were tried in vain."""
+    """The requests to send, and the default requests that were rejected in a trial, with their failed calls."""
 
     targets: list[Target] = []
     rejected: list[Sent] = []
@@ -82,36 +84,44 @@ def requests_for(context: ExperimentContext, profile: Profile, warm_up_s: float 
     guesses = {page.name: page for app in others for page in _pages(context, app)}
     pages = try_pages(context, list(guesses.values()), warm_up_s)
     for app in others:
-        targets += [page for page in pages.targets if _leads_to(page, app)] or _health_checks(context, app)[:1]
+        working_pages = [page for page in pages.targets if _leads_to(page, app)]
+        targets += working_pages or _health_checks(context, app)[:1]
     return Choice(targets, pages.rejected)
 
 
 def named_request(context: ExperimentContext, profile: Profile, request: str, warm_up_s: float) -> list[Target]:
-    """Return the requests to the first application with this method and path. A GET request need not be defined.
+    """Return the targets for `request`, such as "GET /cart", to the first application.
+
+    The policy's probes are searched first. A GET request that the policy does not define is tried from a probe pod for
+    up to `warm_up_s` seconds. Any other request must be the application's health check.
 
     Raises:
-        ProbeError: There is none, or it does not work.
+        ProbeError: There is no such request, or it does not succeed.
         ClusterError: A request to the API failed, or no probe pod starts.
     """
     context = replace(context, internal_routes=allowed_routes(profile))
     defined = user_probes.from_profile(context, profile)
-    if found := [each for each in (*defined.inside, *defined.outside) if each.request == request]:
+    if found := [target for target in (*defined.inside, *defined.outside) if target.request == request]:
         return found
     app = context.applications[0]
     path, _, port = request.removeprefix("GET ").partition(ON_PORT)
     if request.startswith("GET /") and (pages := _pages(context, app, path)):
-        # What was a further port of the application can be the main one of the Service that is named now.
+        # Match by port number: the request may name a secondary port that is the main port of this Service.
         on_port = [page for page in pages if str(page.example["port"]) == port]
-        found = try_pages(context, (on_port if port else pages)[:1], warm_up_s).targets
+        matching = on_port if port else pages
+        found = try_pages(context, matching[:1], warm_up_s).targets
     else:
-        found = [each for each in _health_checks(context, app) if each.request == request]
+        found = [target for target in _health_checks(context, app) if target.request == request]
     if not found:
         raise ProbeError(f"{request} to {app} does not succeed as it is; define it under `probes` in the policy")
     return found[:1]
 
 
 def allowed_routes(profile: Profile) -> list[str]:
-    """Return the routes that the pods use. A node port leads to the same pods as the cluster IP."""
+    """Return the routes that the policy allows the probe pods to use.
+
+    The NodePort is left out if the cluster IP is allowed, because both lead to the same pods.
+    """
     allowed = profile.inside_during("all")
     return [route for route in allowed if route != routes.NODE_PORT or routes.SERVICE not in allowed]
 
@@ -131,7 +141,7 @@ def _leads_to(target: Target, app: Application) -> bool:
 def _health_checks(context: ExperimentContext, app: Application) -> list[Target]:
     wanted = [route for route in context.internal_routes if route != routes.DNS]
     targets = sorted(placements.usable(context, routes.default_targets(context.rest, [app], wanted)), key=is_by_name)
-    return [replace(each, interval_s=HEALTH_INTERVAL_S, timeout_s=DEFAULT_TIMEOUT_S) for each in targets]
+    return [replace(target, interval_s=HEALTH_INTERVAL_S, timeout_s=DEFAULT_TIMEOUT_S) for target in targets]
 
 
 def is_by_name(target: Target) -> bool:
@@ -140,9 +150,11 @@ def is_by_name(target: Target) -> bool:
 
 
 def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: float) -> Choice:
-    """Choose those that succeed within `warm_up_s` seconds. From then on, a redirect in place of a page is a failure.
+    """Send the guessed GET requests from a probe pod, and choose those that succeed within `warm_up_s` seconds.
 
-    What may be a login page only shows that its service is reachable. A further port needs the main one.
+    A chosen request accepts only the status classes that it got in the trial, so a later redirect in place of a page is
+    a failure. A request that seems to get a login page is marked, because it only shows that the service is reachable.
+    A request to a further port is dropped if the request to the application's main port failed.
 
     Raises:
         ClusterError: A request to the API failed, or no probe pod starts.
@@ -152,12 +164,14 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
     searches = {guess.name: _signs_of_login(guess) for guess in guesses}
     with sending(context, [*guesses, *chain(*searches.values())]) as sender:
         until = time.monotonic() + TRIAL_S
-        wait_until(lambda: all(each.history.is_complete(until) for each in sender.series()), TRIAL_S + HANG_S + 1)
+        wait_until(lambda: all(series.history.is_complete(until) for series in sender.series()), TRIAL_S + HANG_S + 1)
         trials: dict[str, list[Sample]] = {}
         waiting = {guess.name for guess in guesses}
         for _ in attempts(warm_up_s, POLL_S):
             trials |= {
-                each.target.name: _latest(each.history) for each in sender.series() if each.target.name in waiting
+                series.target.name: _latest(series.history)
+                for series in sender.series()
+                if series.target.name in waiting
             }
             waiting = {name for name in waiting if not trials[name] or any(map(_may_be_warming_up, trials[name]))}
             if not waiting:
@@ -167,7 +181,7 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
     working, rejected = [], []
     for guess in guesses:
         if (calls := trials[guess.name]) and all(call.ok for call in calls):
-            statuses = [call.status // 100 * 100 for call in calls]
+            statuses = [call.status // 100 * 100 for call in calls]  # status classes, such as 200 for 204
             timeout_s = min(HANG_S, max(guess.timeout_s, 4 * max(call.duration_s for call in calls)))
             page = replace(guess, good_status=(min(statuses), max(statuses) + 99), timeout_s=timeout_s)
             is_login = any(search.name in matched for search in searches[guess.name])
@@ -181,10 +195,11 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
 
 
 def _signs_of_login(page: Target) -> list[Target]:
-    """Return requests that succeed if a home page has a password field, or if a path that doesn't exist gets HTML too.
+    """Return two requests that detect whether a home page is only a login or fallback page.
 
-    A login filter responds alike to every path, and so does the static shell of a single-page application. The probe
-    pods return no bodies, but can look for a text in them.
+    The first succeeds if the page has a password field. The second succeeds if a path that does not exist also returns
+    HTML, as it does behind a login filter or in a single-page application. Both use `expect`, because the probe pods
+    can search a body but can't return it. The list is empty unless `page` is a real request for "/".
     """
     if not page.is_real or not page.url.endswith("/") or page.path != "/":
         return []
@@ -196,24 +211,32 @@ def _signs_of_login(page: Target) -> list[Target]:
 
 
 def first_responses(sender: Sender, warm_up_s: float) -> list[Sent]:
-    """Return the calls to the services once each request has succeeded or was rejected, or after so many seconds."""
+    """Wait until each request has succeeded or been rejected, and return the calls made to the Services.
+
+    The wait ends after `warm_up_s` seconds at the latest.
+    """
     for _ in attempts(warm_up_s, POLL_S):
         sent = [series for series in sender.series() if series.target.service]
         failing = [series for series in sent if not any(call.ok for call in series.history.calls)]
         has_tried = time.monotonic() > sender.started + TRIAL_S
-        if not failing or (has_tried and not any(all(map(_may_be_warming_up, _latest(s.history))) for s in failing)):
+        if not failing:
+            break
+        if has_tried and not any(all(map(_may_be_warming_up, _latest(series.history))) for series in failing):
             break
     return [Sent(series.target, series.history.calls) for series in sent]
 
 
 def _latest(history: CallHistory) -> list[Sample]:
-    """Return the probes of the latest `TRIAL_S` seconds of which none is still in flight."""
+    """Return the probes that began in the `TRIAL_S` seconds before the oldest probe in flight, or before the end."""
     end = min([history.end, *history.in_flight])
     return [call for call in history.calls if isinstance(call, Sample) and end - TRIAL_S <= call.start < end]
 
 
 def _may_be_warming_up(call: Sample) -> bool:
-    """A Ready pod may not serve yet. Waiting does not help a request that it rejects, or can't understand."""
+    """Return whether the probe failed in a way that may go away once the service has warmed up.
+
+    A Ready pod may not serve requests yet. A 4xx status or a response in another protocol won't change with waiting.
+    """
     is_rejected = HTTPStatus.BAD_REQUEST <= call.status < HTTPStatus.INTERNAL_SERVER_ERROR
     return not (call.ok or is_rejected or call.outcome is Outcome.PROTOCOL)
 
@@ -224,16 +247,24 @@ def at_half_rate(target: Target) -> Target:
 
 
 def as_real_clients(targets: Sequence[Target]) -> list[Target]:
-    """Return each request in each manner, named by its Service and path. Together they have about its rate."""
+    """Return the variants of each request (see `_manners`), with unique names such as "GET / to shop/web".
+
+    Together, the variants of a request are sent at about the rate of the original.
+    """
     named: dict[str, Target] = {}
     for target in targets:
         name = f"{target.request} to {target.service}"
-        name += f" #{sum(each.startswith(name) for each in named) + 1}" if name in named else ""
+        if name in named:
+            name += f" #{sum(taken.startswith(name) for taken in named) + 1}"
         named[name] = replace(target, name=name)
     return [variant for target in named.values() for variant in _manners(target)]
 
 
 def _manners(target: Target) -> Iterator[Target]:
+    """Yield a real HTTP request for new connections, for kept-alive connections, and for a session with cookies.
+
+    Only probe pods support cookies. Any other kind of request is yielded unchanged.
+    """
     if target.protocol != "http" or not target.is_real:
         yield target
         return
@@ -256,7 +287,7 @@ class Sender:
         self._prober = prober
 
     def series(self) -> list[Series]:
-        """Return what each request has experienced so far, in the order of the targets."""
+        """Return the calls of each request so far, in the order of the targets."""
         recordings: list[tuple[Recording, float]] = []
         for pod in self._pods:
             end = pod.last_line_at  # read first: a later line must not make a sample seem overdue
@@ -264,41 +295,51 @@ class Sender:
         if self._prober is not None:
             end = time.monotonic() - 2 * inside.INTERVAL_S
             recordings.append((self._prober.recording(), end))
-        samples = {name: (each, end) for recording, end in recordings for name, each in recording.samples.items()}
-        return [Series(each, _history(each, *samples[each.name], self.started)) for each in self._targets]
+        by_name = {name: (samples, end) for recording, end in recordings for name, samples in recording.samples.items()}
+        return [Series(target, _history(target, *by_name[target.name], self.started)) for target in self._targets]
 
     def forget(self, before: float) -> None:
         """Free the pods' samples that had ended by that monotonic time."""
         self.started = max(self.started, before)
         for pod in self._pods:
-            pod.forget(before - HANG_S)  # or those that started earlier would seem to be missing
+            pod.forget(before - HANG_S)  # keep a margin, or probes that started earlier would seem to be missing
 
 
 def _history(target: Target, samples: Sequence[Sample], end: float, start: float) -> CallHistory:
-    """A probe without a sample is in flight until it would have timed out. After that, its sample was lost."""
+    """Convert the samples of a target into a call history from `start` to `end`.
+
+    A response that took longer than the target's own timeout becomes a failure. A probe that was due but has no sample
+    counts as in flight until it would have timed out, and as lost after that. Lost and inconclusive probes become the
+    history's stalls.
+    """
     late = f"no response within {target.timeout_s:g} s"
     calls = [
-        replace(each, error=late) if each.ok and each.duration_s > target.timeout_s else each
-        for each in conclusive(samples)
+        replace(sample, error=late) if sample.ok and sample.duration_s > target.timeout_s else sample
+        for sample in conclusive(samples)
     ]
-    known = {each.seq: each for each in samples}
+    known = {sample.seq: sample for sample in samples}
     first_due = samples[0].scheduled - samples[0].seq * target.interval_s if samples else start
     numbers = range(
         max(0, round((start - first_due) / target.interval_s)), int((end - first_due) / target.interval_s) + 1
     )
     missing = [first_due + seq * target.interval_s for seq in numbers if seq not in known]
     in_flight = [due for due in missing if due > end - HANG_S - 1]
-    unknown = [each.scheduled for each in samples if not each.outcome.conclusive] + missing[: -len(in_flight) or None]
+    lost = missing[: len(missing) - len(in_flight)]
+    unknown = [sample.scheduled for sample in samples if not sample.outcome.conclusive] + lost
     return CallHistory(calls, start, end, in_flight, _periods(sorted(unknown), target.interval_s))
 
 
 def until_timeout(calls: Sequence[Call], target: Target | None) -> list[Call]:
-    """Return calls that end when their client would have given up, so that the pod's longer wait adds no outage."""
+    """Return the calls with their durations capped at the target's own timeout.
+
+    A probe pod waits longer than a real client would, and that additional time must not count as an outage.
+    """
     timeout_s = target.timeout_s if target else inf
     return [replace(call, duration_s=timeout_s) if call.duration_s > timeout_s else call for call in calls]
 
 
 def _periods(times: Sequence[float], interval_s: float) -> list[tuple[float, float]]:
+    """Group the sorted times of probes into (start, end) periods of consecutive probes, each one interval long."""
     periods: list[tuple[float, float]] = []
     for at in times:
         start = periods.pop()[0] if periods and at - periods[-1][1] < interval_s / 2 else at
@@ -308,7 +349,9 @@ def _periods(times: Sequence[float], interval_s: float) -> list[tuple[float, flo
 
 @contextmanager
 def sending(context: ExperimentContext, targets: Sequence[Target], avoided: Collection[str] = ()) -> Iterator[Sender]:
-    """Send these requests during a `with` statement, from nodes that are not `avoided`. Blocks may come and go in it.
+    """Send the requests for the duration of a `with` statement, from probe pods on nodes that are not `avoided`.
+
+    Targets that are marked `outside` are sent from this machine. Several faults may begin and end within the statement.
 
     Raises:
         ClusterError: No probe pod starts.

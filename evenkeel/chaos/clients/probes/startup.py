@@ -1,4 +1,4 @@
-"""Says what keeps probe pods from starting, or from reaching their targets."""
+"""Explains why probe pods don't start or don't reach their targets, and what the user can do about it."""
 
 from __future__ import annotations
 
@@ -20,7 +20,11 @@ logger = logging.getLogger("evenkeel.experiments")
 
 
 def require_mesh_access(context: ExperimentContext, client: Client, problem: str) -> None:
-    """Raise `KeptOutError` if a pod's proxy can't reach its control plane. It would become ready on no node."""
+    """Raise `KeptOutError` if a NetworkPolicy blocks a meshed probe pod from DNS or from Istio's control plane.
+
+    The pod's proxy could then not become ready on any node, so trying other nodes is pointless. `problem` describes the
+    state of the pod.
+    """
     found = client.obstacles() if client.placement.in_mesh and not client.may_have_wrong_architecture else []
     if any(obstacle.server in (network_policy.DNS.name, network_policy.ISTIOD.name) for obstacle in found):
         raise KeptOutError(f"the probe pod is {problem}. {network_advice(context, client.placement, client.targets)}")
@@ -30,7 +34,7 @@ def check_network(context: ExperimentContext, client: Client) -> None:
     """Warn if NetworkPolicies block some requests of a started pod.
 
     Raises:
-        KeptOutError: They block those to every application.
+        KeptOutError: They block the requests to every application.
         RestError: A request failed.
     """
     if blocked := client.blocked_servers(client.obstacles()):

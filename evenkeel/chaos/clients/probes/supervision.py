@@ -1,7 +1,7 @@
-"""Keeps probe pods running on several nodes while those are drained, restarted and replaced.
+"""Keeps probe pods running on several nodes while nodes are drained, restarted and replaced.
 
-The pods go on while the API is down, and their logs are read afterwards. A log that falls behind the others shows that
-its pod was evicted, has ended or is cut off, whichever it is: another pod takes its place.
+The pods keep probing while the API is down, and their logs are read afterwards. If one pod's log falls behind the
+others, that pod was evicted, has ended or is cut off. In each case it is replaced by another pod.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ class _Pod:
 
     @property
     def reported_s(self) -> float:
-        """For how long its log was seen to grow. Until it has, the pod's clock is not known."""
+        """The seconds by which the log has advanced since its first read. The pod's clock is unknown until it has."""
         return self.client.last_line_at - self.first_read
 
     @property
@@ -63,13 +63,14 @@ class _Pod:
         return self.reported_s < POLL_S / 2
 
     def retire(self) -> None:
+        """Stop reading the pod's log, and distrust its failures from around its last log line on."""
         self.retired = True
         self.client.stop()
         self.witness.doubt(max(self.client.last_line_at, self.created), inf)
 
 
 class Supervisor:
-    """Decides when the `ProbePods` of an observation need a replacement. Their merged samples go to the file `path`."""
+    """Runs the probe pods of an observation, replaces them as needed, and merges their samples into `path`."""
 
     def __init__(
         self,
@@ -146,7 +147,10 @@ class Supervisor:
         self._stop()
 
     def remove(self) -> None:
-        """Remove all that was created. What can't be removed now is left to the watchdog. It may be called again."""
+        """Remove the probe pods and end the safety session. Calling this again is safe.
+
+        Anything that can't be removed now is left to the watchdog.
+        """
         self._stop()
         self._removal.close()
         safety_session.end(self._cluster)
@@ -174,10 +178,11 @@ class Supervisor:
                 pod.retire()
 
     def _step(self, writer: Writer) -> None:
+        """Do one round of supervision: examine the pods, write the settled samples, and create and delete pods."""
         nodes, now = self._nodes(), time.monotonic()
         self._examine(nodes, now)
         self._retire_spare(nodes, now)
-        # What is written can't be doubted later, so it stays behind the slowest log.
+        # A written sample can't be withdrawn if its pod turns out to be in trouble, so writing lags the slowest log.
         read = [pod.client.last_line_at for pod in self._pods if not pod.retired and not pod.is_starting]
         settled = min(min(read, default=-inf) - 2 * MARGIN_S - self._slowest_s, self._until)
         if settled >= self._merged_until + PERIOD_S:
@@ -191,7 +196,10 @@ class Supervisor:
         self._pods = [pod for pod in self._pods if not pod.retired or pod.client.last_line_at > self._merged_until]
 
     def _examine(self, nodes: Mapping[str, NodeState], now: float) -> None:
-        """Doubt the pods that are in trouble, and give up those that stay in it."""
+        """Distrust the pods whose log lags or whose node is not Ready, and retire those that lag for too long.
+
+        A pod that does not start in time is retired too.
+        """
         active = [pod for pod in self._pods if not pod.retired]
         newest = max((pod.client.last_line_at for pod in active), default=-inf)
         for pod in active:
@@ -222,7 +230,11 @@ class Supervisor:
         ]
 
     def _retire_spare(self, nodes: Mapping[str, NodeState], now: float) -> None:
-        """Retire the pods whose replacements have reported for a while."""
+        """Retire the pods that are no longer needed, because other pods have reported for `MARGIN_S` seconds.
+
+        Up to `POD_COUNT` fit pods are kept, one for each node. Another pod is retired once a kept pod runs on its node,
+        or once `POD_COUNT` pods are kept.
+        """
         kept: dict[str, _Pod] = {}
         for pod in self._fit(nodes, now):
             if pod.reported_s > MARGIN_S and len(kept) < POD_COUNT:
@@ -239,10 +251,11 @@ class Supervisor:
         if missing <= 0 or not free or now < self._searched + RETRY_S:
             return
         self._searched = now
-        candidates = [each for each in placements.candidates(self._context, ()) if each.name in free]
-        candidates.sort(key=lambda each: self._failed.get(each.name, -inf))
-        # Nodes with similar names tend to be drained together.
-        for placement in candidates[:: max(1, len(candidates) // missing)][:missing]:
+        candidates = [candidate for candidate in placements.candidates(self._context, ()) if candidate.name in free]
+        candidates.sort(key=lambda candidate: self._failed.get(candidate.name, -inf))
+        # Pick nodes from across the list, because nodes with similar names tend to be drained together.
+        stride = max(1, len(candidates) // missing)
+        for placement in candidates[::stride][:missing]:
             try:
                 pod = _Pod(self._existing.create(placement, evictable=True))
             except KeptOutError:

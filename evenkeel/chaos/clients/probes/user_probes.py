@@ -117,12 +117,17 @@ def from_options(context: ExperimentContext, settings: Settings) -> list[Target]
 
 
 def _service(context: ExperimentContext, key: str) -> Service | None:
-    """Return the Service; None for one in a namespace that has no application under test and may not be read."""
+    """Return the Service `key` (NAMESPACE/NAME). Raises `ProbeError` if it does not exist.
+
+    The result is None if this account may not read the namespace, and no application under test is in it.
+    """
     namespace, _, name = key.partition("/")
     try:
-        services = {item.name: item for item in context.rest.items(resource_path("services", namespace), Service)}
+        services = {
+            service.name: service for service in context.rest.items(resource_path("services", namespace), Service)
+        }
     except RestError as error:
-        if error.status == 403 and all(item.namespace != namespace for item in context.applications):
+        if error.status == 403 and all(app.namespace != namespace for app in context.applications):
             return None
         raise
     require_service(key, services)
@@ -195,6 +200,7 @@ def as_target(probe: Probe, name: str = "", backend: str = "", service: str = ""
 def _inside(
     context: ExperimentContext, probe: Probe, request: Target, service: Service, namespace: str, template: PodTemplate
 ) -> list[Target]:
+    """Return a checked target for each in-cluster route on which the probe can be sent. Raises `ValueError`."""
     addresses = routes.addresses(service, service_port(probe, service), namespace, template)
     path = probe.path or "/" + quote(probe.grpc_service)
     targets = [
@@ -217,6 +223,7 @@ def _inside(
 
 
 def _by_url(context: ExperimentContext, probe: Probe, request: Target, template: PodTemplate) -> Target:
+    """Return the target for a probe with its own `url`, which is sent from this machine with its TLS settings."""
     tls = Tls(
         ca_file=_file(probe.ca_file),
         cert_file=_file(probe.cert_file),
@@ -234,7 +241,10 @@ def _proxy_path(probe: Probe, namespace: str, service: Service) -> str:
 
 
 def _outside(context: ExperimentContext, target: Target, template: PodTemplate, *, by_user: bool) -> Target:
-    """Return the checked and classified target. Only a URL of the API's service proxy gets the cluster's connection."""
+    """Return the checked and classified target for a request that is sent from this machine.
+
+    It gets the cluster's TLS settings and credentials only if its URL goes through the API server's service proxy.
+    """
     target = msgspec.structs.replace(target, outside=True)
     path = target.url.removeprefix(context.rest.host)
     prefix = SERVICE_PROXY.match(path)
@@ -250,9 +260,8 @@ def _outside(context: ExperimentContext, target: Target, template: PodTemplate, 
         )
     direct = msgspec.structs.replace(target, url=f"http://service{path[prefix.end() :]}")
     _check(direct)
-    fields = msgspec.to_builtins(
-        health.classify_target(direct, template, by_user=by_user)
-    )  # those that are not defaults
+    classified = health.classify_target(direct, template, by_user=by_user)
+    fields = msgspec.to_builtins(classified)  # only the fields that differ from their defaults
     del fields["url"]
     fields["probe"] += " through the API's service proxy"
     # `to_builtins` uses the serialized keys, some of which differ from the attribute names.

@@ -1,4 +1,4 @@
-"""Runs a locustfile in a process of its own, which ends when this one does, even by SIGKILL."""
+"""Runs a locustfile in a child process. The child exits when this process does, even after SIGKILL."""
 
 from __future__ import annotations
 
@@ -86,7 +86,10 @@ def check(traffic: Traffic, fallback_host: str) -> list[str]:
 
 
 class Shape(msgspec.Struct, frozen=True):
-    """A file of loadtests/shapes/, which sets the number of users over time, and the options of it and its users."""
+    """A load shape, which sets the number of users over time.
+
+    `file` is a file in loadtests/shapes/, and `arguments` are the command-line options for the shape and its users.
+    """
 
     file: str  # empty: `Locust.set_users` sets their number
     arguments: list[str]
@@ -124,7 +127,9 @@ class Locust:
         }
         environment = {**os.environ, "EVENKEEL_LOCUST_CONFIG": msgspec.json.encode(config).decode()}
         if shape is not None:  # the files are our own, so the user's variables are not meant for them
-            environment = {k: v for k, v in environment.items() if not k.startswith(("LOCUST_", "LOAD_"))}
+            environment = {
+                name: value for name, value in environment.items() if not name.startswith(("LOCUST_", "LOAD_"))
+            }
             if urlsplit(traffic.host).hostname in LOCAL_HOSTS:
                 # gevent resolves even an IP address in a thread pool, where new connections queue on a busy machine.
                 environment["GEVENT_RESOLVER"] = "block"
@@ -158,7 +163,7 @@ class Locust:
 
     @property
     def failure(self) -> str:
-        """Why the process has ended, or an empty string while it runs and after it has stopped its users itself."""
+        """Why Locust has failed, or an empty string. Unlike for `exit_reason`, exiting with code 0 is no failure."""
         return self.exit_reason if self._process.poll() else self.recording().error
 
     @property

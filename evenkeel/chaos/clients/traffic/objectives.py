@@ -53,12 +53,15 @@ class Outcome(msgspec.Struct, frozen=True):
 
 
 class Reading(msgspec.Struct, frozen=True):
-    """The result of an objective's range query of `step_count` steps. With a `problem`, it can fail but not pass."""
+    """The result of an objective's range query, which has `step_count` steps.
+
+    If `problem` is not empty, the data is incomplete. The objective can then fail, but it can't pass.
+    """
 
     series: Sequence[Series] = ()
     step_count: int = 0
     problem: str = ""
-    is_required: bool = True  # whether the fault has no verdict if this has none
+    is_required: bool = True  # whether an unknown result of this objective affects the verdict of the fault
 
 
 class Objectives:
@@ -97,6 +100,7 @@ class Objectives:
         raise ObjectiveError(unmet[0][0], f"{unmet[0][1]} without a disruption, so nothing was changed")
 
     def _problem(self, objective: Objective) -> str:
+        """Return why the objective is not met right now, or an empty string if it is met."""
         try:
             values = [sample.value for sample in self._prometheus.instant(objective.query)]
         except PrometheusError as error:
@@ -119,6 +123,10 @@ class Objectives:
         return readings
 
     def _read(self, objective: Objective, start: float, end: float, deadline: float) -> Reading:
+        """Wait for the first scrape after `end`, and run the objective's range query from `start` to that scrape.
+
+        `start` and `end` are Unix times on Prometheus' clock. The wait ends at `deadline` on the monotonic clock.
+        """
         selectors = promql.current_selectors(objective.query)
         for _ in attempts(deadline - time.monotonic(), POLL_S):
             sample_times = {selector: times for selector in selectors if (times := self._sample_times(selector))}
@@ -144,9 +152,10 @@ class Objectives:
 
 
 class ObjectivesOnKind(Objectives):
-    """Objectives that were written for a real cluster, whose exporters or traffic kind may lack.
+    """Objectives that were written for a real cluster, evaluated on kind, which may lack their metrics.
 
-    One that can't be judged is unknown, but the fault is still injected and measured. The command then does not pass.
+    An objective that can't be judged gets the verdict unknown. The fault is still injected and measured, but the
+    command does not pass.
     """
 
     def __init__(self, objectives: Sequence[Objective], prometheus: Prometheus) -> None:
@@ -154,15 +163,20 @@ class ObjectivesOnKind(Objectives):
         self._missed_before: dict[str, str] = {}  # by query
 
     def _require_series(self, objective: Objective) -> None:
-        """They may appear with the first request."""
+        """Accept a query without series, because on kind its series may only appear with the first request."""
 
     def wait_for_baseline(self) -> None:
-        """Wait until every objective that has a value is met. A fault is not blamed for one that is not."""
+        """Wait up to `BASELINE_TIMEOUT_S` until every objective that has a value is met.
+
+        An objective without a value is awaited only for `EMPTY_TIMEOUT_S`. An objective that is still missed at the end
+        is remembered, so that the fault is not blamed for it.
+        """
         started = time.monotonic()
         for _ in attempts(BASELINE_TIMEOUT_S, POLL_S):
             unmet = {objective.query: text for objective in self._objectives if (text := self._problem(objective))}
             self._missed_before = {query: text for query, text in unmet.items() if text != EMPTY}
-            if not (unmet if time.monotonic() - started < EMPTY_TIMEOUT_S else self._missed_before):
+            awaited = unmet if time.monotonic() - started < EMPTY_TIMEOUT_S else self._missed_before
+            if not awaited:
                 return
             progress.report("waiting until the objectives are met")
 
@@ -171,7 +185,7 @@ class ObjectivesOnKind(Objectives):
             reading = Reading(problem=f"without a disruption, {problem}")
         else:
             reading = super()._read(objective, start, end, deadline)
-        if not self._has_series(objective):  # `or vector(0)` has a value without any
+        if not self._has_series(objective):  # `or vector(0)` has a value even if no series matches
             problem = "no series on kind matches its query; check its labels, and that its metrics are scraped"
             reading = Reading(reading.series, reading.step_count, problem)
         return msgspec.structs.replace(reading, is_required=False)

@@ -1,6 +1,7 @@
-"""Judges the calls of one name that has no fixed rate: a request of a locustfile, or a function.
+"""Gives a verdict for calls that are not sent at a fixed rate, such as the requests of a locustfile or a function.
 
-It fails by the lower bound of its outage and passes by the upper one. In between it is unknown.
+The calls of one name fail if the lower bound of their outage exceeds the limit, and pass if the upper bound is within
+it. Otherwise the verdict is unknown.
 """
 
 from __future__ import annotations
@@ -67,9 +68,11 @@ def disturbed(experiment: Experiment) -> list[Target]:
 def measure(
     name: str, requests: Sequence[Call], period: Period, until: float, *, limit_s: float | None, timeout_s: float
 ) -> Target:
-    """Return the result for the `requests` of one name, which are in the order of their start and known `until` then.
+    """Return the outage, latency and verdict for the `requests` of one name.
 
-    Without `limit_s` the result is only observed. Its counts cover the disruption, and its timeline the whole run.
+    `requests` are ordered by their start, and are complete up to the time `until`. `limit_s` is the longest outage
+    allowed, or None if the requests are only observed. The counts in the result cover the disruption, and its timeline
+    covers the whole run.
     """
     baseline, affected = split(requests, period.start, timeout_s)
     outage = compute_outage(affected, since=period.start, until=until)
@@ -80,7 +83,8 @@ def measure(
     last_failure = outage.windows[-1].last_failed if outage.failed else -math.inf
     counted = [request for request in affected if request.start < period.end or request.start <= last_failure]
     if limit_s is None:
-        verdict, reason = Verdict.UNKNOWN if outage.failed else Verdict.PASS, describe_failures(affected)
+        verdict = Verdict.UNKNOWN if outage.failed else Verdict.PASS
+        reason = describe_failures(affected)
     elif errors := describe_failures(baseline):
         verdict, reason = Verdict.UNKNOWN, f"it failed already before the disruption ({errors})"
     elif outage.failed and not baseline:
@@ -108,7 +112,10 @@ def measure(
 
 
 def _doubt(affected: Sequence[Call], sent_during: int, outage: Outage, limit_s: float, *, cut_short: bool) -> str:
-    """Return why requests that prove no outage over the limit do not rule one out either, or an empty string."""
+    """Return why an outage over the limit can't be ruled out, or an empty string if it can.
+
+    The caller has already established that the requests don't prove such an outage.
+    """
     if cut_short:
         return f"it still failed at the rollback or at the end ({describe_failures(affected)})"
     if sent_during < MIN_REQUESTS:

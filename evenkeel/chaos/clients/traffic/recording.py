@@ -1,4 +1,4 @@
-"""What loadtests/run_locustfile.py records. Times are seconds on the monotonic clock."""
+"""Parses the records that loadtests/run_locustfile.py writes. Times are seconds on the monotonic clock."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class Status(Struct, frozen=True, array_like=True, tag="status"):
     """The state of Locust, twice a second."""
 
     at: float
-    users: int  # those that have finished `on_start` and still run
+    users: int  # the number of users that have finished `on_start` and still run
     cpu: float  # cores
     timer_lag_s: float
     blocked_s: float  # the longest that a user has been neither asleep nor in an HTTP request, without a result
@@ -81,8 +81,10 @@ class Recording(Struct):
             case Request():
                 self.requests.append(record)
             case Status():
-                # Only the last status says what is in flight, and the lists are long while a service hangs.
-                self.statuses[-1:] = [*(replace(old, pending=[]) for old in self.statuses[-1:]), record]
+                # To save memory, only the latest status keeps `pending`, which grows long while a service hangs.
+                if self.statuses:
+                    self.statuses[-1] = replace(self.statuses[-1], pending=[])
+                self.statuses.append(record)
             case TaskException():
                 self.exceptions.append(record)
             case _Loaded():
@@ -103,13 +105,14 @@ class Recording(Struct):
         return {name: self.gaps.split(requests)[0] for name, requests in self._sent(timeout_s).items()}
 
     def unmeasured(self, timeout_s: float) -> list[Period]:
-        """Return when requests were sent that the path to an address has affected."""
+        """Return the periods whose requests don't count, because the relay to a Service was slow or broken."""
         periods: list[Period] = []
         for period in sorted(period for sent in self._sent(timeout_s).values() for period in self.gaps.split(sent)[1]):
             add_period(periods, *period)
         return periods
 
     def _sent(self, timeout_s: float) -> dict[str, list[Request]]:
+        """Return the finished and the timed-out requests of the tasks, grouped by redacted name and sorted by start."""
         if not self.statuses:
             return {}
         status = self.statuses[-1]
@@ -131,7 +134,10 @@ class Recording(Struct):
 
     def in_flight(self, timeout_s: float) -> list[float]:
         """Return the start of each request that has neither ended nor timed out."""
-        return [start for status in self.statuses[-1:] for _, start in status.pending if status.at - start <= timeout_s]
+        if not self.statuses:
+            return []
+        status = self.statuses[-1]
+        return [start for _, start in status.pending if status.at - start <= timeout_s]
 
     def user_problems(self, statuses: Sequence[Status], users: int, max_blocked_s: float) -> list[str]:
         """Return how these `statuses` show that users have failed without reporting a failed request."""
@@ -167,7 +173,7 @@ def is_cpu_bound(statuses: Sequence[Status]) -> bool:
 
 
 def is_saturated(cpu: float, timer_lag_s: float) -> bool:
-    """Return whether Locust itself is the bottleneck when it uses these cores, and its timers are that late."""
+    """Return whether Locust itself is the bottleneck, given its CPU use in cores and the lag of its timers."""
     return cpu >= MAX_CPU_CORES or timer_lag_s >= MAX_TIMER_LAG_S
 
 

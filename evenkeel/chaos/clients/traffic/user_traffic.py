@@ -1,4 +1,4 @@
-"""The user's traffic from its baseline to its end."""
+"""Runs the user's locustfile around a disruption: waits for a working baseline, tracks outages, and stops it."""
 
 from __future__ import annotations
 
@@ -112,7 +112,9 @@ class UserTraffic:
         traffic = self._traffic
         recording = self._locust.recording()
         named = recording.by_name(traffic.timeout_s)
-        calls = [Call(name, each.start, each.duration_s, each.error) for name in named for each in named[name]]
+        calls = [
+            Call(name, request.start, request.duration_s, request.error) for name in named for request in named[name]
+        ]
         statuses = list(dropwhile(lambda status: status.users < traffic.users, recording.statuses))
         problems = [self._locust.exit_reason or recording.error]
         problems += recording.user_problems(statuses, traffic.users, max_blocked_s=traffic.timeout_s)
@@ -150,9 +152,10 @@ class UserTraffic:
         )
 
     def is_conclusive(self, since: float, recovered: float) -> bool:
-        """Return whether a longer wait would change no verdict.
+        """Return whether waiting for more requests would change no verdict, or has gone on for too long.
 
-        The disruption began at `since`, and everything but the traffic had `recovered` by that time.
+        `since` is the monotonic time at which the disruption began. `recovered` is the time by which everything other
+        than this traffic had recovered.
         """
         if self.limit_s is None:
             return True
@@ -160,6 +163,11 @@ class UserTraffic:
         return timed_out or self._has_settled(since, recovered)
 
     def _has_settled(self, since: float, recovered: float) -> bool:
+        """Return whether the result of every evaluated request name is final, or Locust has ended.
+
+        No request from before `recovered` may be in flight. Each name must have exceeded the limit, or have stopped
+        failing and have had time for enough requests.
+        """
         if self._locust.exit_reason:
             return True
         recording = self._locust.recording()
