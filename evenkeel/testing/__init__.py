@@ -9,6 +9,13 @@ Enable it with `pytest_plugins = ["evenkeel.testing"]` in the top conftest.py:
 
 The tests are skipped unless pytest gets `--allow-disruption` and a cluster.
 
+A *block* is a `with` statement during which a fault is in place or a client runs. A *figure* is a measured number.
+
+Read `api.py` first. It has the class `Chaos`, which `plugin.py` provides as the fixture `chaos`. `Chaos.fault` runs a
+`Block` of `evenkeel.chaos.experiment`, and gives the test a `FaultBlock` (`fault_block.py`). Meanwhile, the clients in
+`clients.py` record their calls, and compute the figures on which the test asserts. After the test, `reporting.py` adds
+the test's outcome to the entry of each fault in the report.
+
 PYTEST_DONT_REWRITE: pytest would warn if a conftest.py both imports and enables this module.
 """
 
@@ -70,7 +77,10 @@ MODULES = {
     "Workloads": "evenkeel.kube.snapshot.views.workloads",
     "Workload": "evenkeel.kube.snapshot.views.workloads",
 }
-"""Where each name is defined, in the order of the reference. Enabling the plugin must not import the engine."""
+"""The module that defines each public name, in the order of the reference page.
+
+The modules are imported on first use, because enabling the plugin must not import the engine.
+"""
 
 if TYPE_CHECKING:
     from evenkeel.audit.control import control

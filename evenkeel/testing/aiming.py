@@ -1,4 +1,4 @@
-"""Turns a test's arguments `on`, `app` and `target` into what a fault is aimed at."""
+"""Resolves a test's arguments `on`, `app` and `target` into the object that a fault hits and its application."""
 
 from __future__ import annotations
 
@@ -50,6 +50,7 @@ def arguments(
 
 
 def _named(on: str | PodSelector, run: Settings, app: str | None, run_names_app: bool) -> aim.Aim:
+    """Return the aim that `on` describes. A selector is resolved to pods, and a pod gets its default namespace."""
     if isinstance(on, PodSelector):
         return _selected(on, namespace(run, app, run_names_app) if on.namespace is None else on.namespace, run, app)
     named = aim.parse(on)
@@ -59,6 +60,7 @@ def _named(on: str | PodSelector, run: Settings, app: str | None, run_names_app:
 
 
 def _owners(run: Settings, named: aim.Aim) -> tuple[application.Application, ...] | None:
+    """Return the applications that own the named pods, or None if the aim is not a pod or a set of pods."""
     if isinstance(named, aim.NamedPod):
         rest = Rest.for_cluster(run.open_cluster())
         return (application.owner_of(rest, named.read(rest)),)
@@ -66,7 +68,10 @@ def _owners(run: Settings, named: aim.Aim) -> tuple[application.Application, ...
 
 
 def _selected(selector: PodSelector, namespace: str, run: Settings, app: str | None) -> aim.Aim:
-    """Return what the selector matches now, among the pods of `app` if there is one. Raises `ClusterError`."""
+    """Return an aim at the pods that the selector matches now. If `app` is given, only its pods count.
+
+    Raises `ClusterError` if no suitable pod matches.
+    """
     if not is_namespace_name(namespace):
         raise ValueError(f"namespace={namespace!r}: name exactly one namespace")
     cluster = run.open_cluster()
@@ -88,7 +93,10 @@ def _selected(selector: PodSelector, namespace: str, run: Settings, app: str | N
 
 
 def _selectable(pods: list[Pod], selector: PodSelector) -> list[Pod]:
-    """Return the pods that may be hit. Raises `NoVictimError` if those are not enough for the selector."""
+    """Return the pods that a fault may hit.
+
+    Raises `NoVictimError` if none is left for `one_pod`, or if any pod is excluded for `all_pods`.
+    """
     footprints = [footprint for run in runs_in_effect() for footprint in run.injection.footprints]
     reasons = {
         pod.name: "is hit by another fault"
@@ -104,16 +112,22 @@ def _selectable(pods: list[Pod], selector: PodSelector) -> list[Pod]:
 
 
 def _distinct_owners(rest: Rest, pods: list[Pod]) -> tuple[application.Application, ...]:
+    """Return the owners of the pods. Raises `NoVictimError` if owners of different kinds have the same name."""
     owners: dict[str, application.Application] = {}
     for pod in pods:
         owner = application.owner_of(rest, pod)
-        if (first := owners.setdefault(owner.name, owner)).kind != owner.kind:  # a history has pods by owner's name
+        # A history groups pods by the name of their owner, without its kind.
+        if (first := owners.setdefault(owner.name, owner)).kind != owner.kind:
             raise NoVictimError(f"the recoveries of {first} and {owner} can't be told apart; choose one with app=")
     return tuple(owners.values())
 
 
 def default_target(name: str, settings: Settings) -> str:
-    """Return the target for a test that names none: that of the busiest zone, or else an empty string."""
+    """Return the target to use if a test gives none.
+
+    For a zone outage, this is the zone with the most Ready pods of the application. For any other fault it is an empty
+    string, which selects the fault's own default.
+    """
     chooses_zone = settings.on is None and runner.find_experiment(name)[1].id == ZoneOutage.id
     return runner.busiest_target(name, settings) if chooses_zone else ""
 
@@ -126,12 +140,12 @@ def without_unneeded_application(name: str, target: str, settings: Settings) -> 
 
 
 def is_probed(settings: Settings) -> bool:
-    """Return whether a limit on outages makes every block probe an application."""
+    """Return whether a stop condition limits the length of outages. Every block must then probe an application."""
     return bool(settings.stop_after_outage or settings.load_profile().stop.outage_s)
 
 
 def namespace(run: Settings, app: str | None, run_names_app: bool) -> str:
-    """Return the namespace of an object that a test names without one."""
+    """Return the default namespace for an object that a test names without a namespace."""
     if app is not None:
         return application.parse(app, run.namespace)[0].namespace
     if run_names_app:

@@ -1,4 +1,4 @@
-"""The object behind the fixture `chaos`."""
+"""The class `Chaos`, whose methods are the faults, clients and checks that a test gets from the fixture `chaos`."""
 
 from __future__ import annotations
 
@@ -76,7 +76,11 @@ _HEADLINES = {
 
 
 class Chaos:
-    """Runs faults and clients on one cluster. Tests, and fixtures of any scope, get it from the fixture `chaos`."""
+    """Runs faults and clients on one cluster.
+
+    Tests, and fixtures of any scope, get this object from the fixture `chaos`. The methods that return a context
+    manager do nothing until a `with` statement enters it. The body of that statement is called a block.
+    """
 
     def __init__(
         self,
@@ -87,7 +91,7 @@ class Chaos:
         self._settings = settings
         self._request = request
         self._before_fault = before_fault
-        self._clients: list[Client] = []  # also those whose blocks have ended
+        self._clients: list[Client] = []  # includes the clients whose blocks have ended
         self._records: list[BlockRecord] = []
         self._faults: list[FaultTimes] = []
         self._with_check = WithCheck()
@@ -95,12 +99,19 @@ class Chaos:
 
     @property
     def kubeconfig(self) -> Path:
-        """The cluster's kubeconfig, for Helm or kr8s. If $KUBECONFIG lists several files, this is that list."""
+        """The path of the cluster's kubeconfig, for tools such as Helm or kr8s.
+
+        If $KUBECONFIG lists several files, the value is that whole list.
+        """
         return self._settings.open_cluster().kubeconfig
 
     @property
     def context(self) -> str:
-        """The cluster's context. Always pass it with `kubeconfig`, whose current context may be another."""
+        """The name of the cluster's context in `kubeconfig`.
+
+        Always pass it to your tools together with `kubeconfig`, because the file's current context may be another
+        cluster.
+        """
         return self._settings.context or contexts(self.kubeconfig)[0]
 
     def url(self, service: str, *, scheme: str = "http") -> str:
@@ -112,9 +123,11 @@ class Chaos:
     def address(self, service: str) -> tuple[str, int]:
         """Return a host and a port on this machine that lead to a Service, for any protocol over TCP.
 
-        A relay pod opens each connection to the Service, as a caller in the cluster does, so the address outlasts the
-        Service's pods. It stays the same until pytest ends. If the relay is slow or interrupted while a client calls,
-        that client's figures are not measured. The test fails if there is no such Service, or if no relay starts.
+        Connections go through a relay pod, which connects to the Service as any caller in the cluster does. The address
+        therefore keeps working when the Service's pods are replaced, and it stays the same until pytest ends.
+
+        If the relay is slow or interrupted while a client makes calls, the figures of that client are not measured. The
+        test fails if the Service does not exist, or if no relay pod starts.
 
         Args:
             service: The Service, as [NAMESPACE/]NAME. If it has several ports, add ":" and a port's name or number.
@@ -124,7 +137,7 @@ class Chaos:
             return relay.connect(self._settings.open_cluster(), self._qualified(service))
 
     def _connect_policy(self) -> None:
-        """Make the addresses work that the policy asks for."""
+        """Start the relay for the Services that the policy lists under `addresses`."""
         __tracebackhide__ = True
         if self._settings.load_profile().addressed_services:
             with self._connecting():
@@ -132,6 +145,7 @@ class Chaos:
 
     @contextmanager
     def _connecting(self) -> Iterator[None]:
+        """Check that the user permits disruption, and fail the test if the enclosed code can't connect."""
         self._before_fault()
         try:
             preparation.require_permission(self._settings)
@@ -152,37 +166,44 @@ class Chaos:
     ) -> AbstractContextManager[FaultBlock]:
         """Keep a fault in place during a `with` statement.
 
-        The block begins when the fault is proven. Leaving it, in any way, rolls the fault back and waits for a healthy
-        cluster. The test fails if the fault is refused or not proven, if a stop condition triggers, or if the cluster
-        does not become healthy. An outage does not fail it: measure that with a client, and assert on it.
-        A configured Prometheus must show the recovery too. It is asked after the test, so its scrapes delay no code.
+        The block begins when the fault is proven, which means that Evenkeel has seen it take effect. However the block
+        ends, Evenkeel rolls the fault back and waits for a healthy cluster. It also waits until the pods that the fault
+        has replaced have shut down.
 
-        The block of a rollout lasts at least until that has finished. Its rollback is a second rollout. Every block
-        ends only when the pods that it has replaced have shut down.
+        The test fails if the fault is refused or not proven, if a stop condition triggers, or if the cluster does not
+        become healthy. An outage does not fail the test by itself: measure the outage with a client, and assert on the
+        client's figures. If a Prometheus is configured, its metrics must show the recovery too. Evenkeel queries it
+        after the test, so that the test's code does not wait for scrapes.
 
-        Blocks nest. Their blast radii are combined, and the outer one waits for the health of what both have hit.
-        A fault is refused if its rollback would end another one, as for two bad links on one node.
+        Blocks can be nested. Their blast radii are then combined, and the outer block waits until everything that
+        either fault has hit is healthy. A fault is refused if its rollback would also end another fault, as with two
+        faults on the network link of one node.
 
-        A fault that lasts until its rollback stays until each open client has made three calls, or for about 2 seconds.
-        One on dependencies begins when its filters are in place. The test fails if they hit no packet, if a new pod of
-        the caller starts, or if the caller reaches the dependency at a new address.
+        The block of a rollout lasts at least until the rollout has finished, and its rollback is a second rollout. A
+        fault that lasts until its rollback, such as a freeze, stays in place until each running client has made three
+        calls, or for about 2 seconds.
+
+        The block of a fault on dependencies begins when the packet filters are in place. The test fails if the filters
+        hit no packet, if a new pod of the caller starts, or if the caller reaches the dependency at a new address.
 
         Args:
             name: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file, relative to the
-                test's file. Its hypothesis and method run before the block, and its hypothesis and rollbacks after it.
+                test's file. The file's steady-state hypothesis and method run before the block. Its hypothesis and its
+                rollbacks run after the block.
             app: The application, as [KIND/]NAMESPACE/NAME. The default is the owner of the pod that `on` names, or else
-                that of `--app`. A fault on a named node or zone, or on the control plane, needs none.
-            on: The victim: "pod/NAME", "pod/NAMESPACE/NAME", "node/NAME" or "zone/NAME". A pod's namespace defaults to
-                that of `app`, of `--app`, of `--namespace` or of the context. The test fails if it does not exist.
-                `one_pod` and `all_pods` choose by label.
-            target: One of the fault's targets, which are its variants.
+                the application of `--app`. A fault on a named node or zone, or on the control plane, needs no
+                application.
+            on: The object to hit: "pod/NAME", "pod/NAMESPACE/NAME", "node/NAME" or "zone/NAME". To choose pods by
+                label, pass `one_pod(...)` or `all_pods(...)`. A pod's default namespace comes from `app`, `--app`,
+                `--namespace` or the context, in that order. The test fails if the object does not exist.
+            target: The variant of the fault to run. Each fault has one or more variants, which are called targets.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
             start: If False, the fault is only checked and prepared, and `FaultBlock.start` injects it.
-            probes: If True, Evenkeel's own probes measure the block, which lasts at least until the recovery. The test
-                then fails as with `assert_survives`, and `FaultBlock.outcome` has the measurements.
+            probes: If True, Evenkeel's own probes measure the application, and the block lasts at least until the
+                recovery. The test then fails as with `assert_survives`, and `FaultBlock.outcome` has the measurements.
 
         Raises:
-            ValueError: `on` is malformed, or the fault or its target can't be aimed at it.
+            ValueError: `on` is malformed, or the fault or its target can't be aimed at that object.
         """
         __tracebackhide__ = True
         name = self._located(name)
@@ -203,21 +224,26 @@ class Chaos:
         nth: int | None = None,
         start: bool = True,
     ) -> AbstractContextManager[FaultBlock]:
-        """Send a signal to one process of a container, as a `fault`. Like `container-kill`, it needs node access.
+        """Send a signal to one process of a container, in a `with` statement that works like that of `fault`.
 
-        The block begins when the process has ended or stopped, or has taken a signal that it handles. The test fails if
-        the process ignores the signal, or is process 1 without a handler, which gets only SIGKILL and SIGSTOP.
+        Like the fault `container-kill`, this needs access to the pod's node. The block begins when the process has
+        ended, has stopped, or has received a signal that it handles. The test fails if the process ignores the signal.
+        It also fails if the process has PID 1 and no handler for the signal, because Linux then delivers only SIGKILL
+        and SIGSTOP.
 
-        SIGSTOP and SIGTSTP last until the rollback sends SIGCONT. After any other signal, leaving the block waits for
-        the process to exit: for the pod's grace period after SIGTERM, SIGINT and SIGQUIT, and else for 2 seconds. If
-        the container ends with it, the block also waits for its restart.
+        After SIGSTOP or SIGTSTP, the process stays stopped until the rollback sends SIGCONT. After any other signal,
+        leaving the block waits for the process to exit. That wait is limited to the pod's grace period after SIGTERM,
+        SIGINT and SIGQUIT, and to 2 seconds after other signals. If the container exits with the process, the block
+        also waits for the container to restart.
 
         Args:
             name: The signal, such as "SIGKILL" or `signal.SIGHUP`. `app`, `on` and `start` are as for `fault`.
-            container: A container or sidecar of the pod. The default is that of kubectl.
-            process: The name of a process or, if none has that name, a part of its command line. The test fails if
-                several match and there is no `nth`. The default is the container's main process.
-            nth: Which of the matching processes, by age: 0 is the oldest, and -1 the newest.
+            container: The name of a container or sidecar of the pod. The default is the container that kubectl would
+                choose.
+            process: The name of a process. If no process has that name, the text is searched for in the command lines.
+                The test fails if several processes match and `nth` is not given. The default is the container's main
+                process.
+            nth: The index of the process among those that match, sorted by age: 0 is the oldest, and -1 the newest.
 
         Raises:
             ValueError: The signal is unknown, `process` is empty, or `on` is not one pod.
@@ -233,33 +259,38 @@ class Chaos:
     ) -> AbstractContextManager[FaultBlock]:
         """Keep an object patched during a `with` statement, with the same consent, proof and rollback as `fault`.
 
-        For a workload, the block begins when its controller has seen the patch, and with 0 replicas when its pods are
-        gone. The rollback restores only the fields that the patch changed. Until then, their values are in a private
-        file in the state directory. The test fails if the patch changes nothing, if the API server ignores a part of
-        it, or if something else reverts it. Disruption budgets don't limit a patch. A new template reaches the pods
-        as the workload's update strategy says. Leaving the block waits for up to 120 seconds until that rollout has
-        finished, and the test fails if it has not, or has reached no pod. No pod is restarted to read a patched
-        ConfigMap or Secret: nest a `rolling-update` for that. The rollback removes the patched template from the
-        history of a Deployment, StatefulSet or DaemonSet, and keeps what others have changed meanwhile.
+        For a workload, the block begins when its controller has seen the patch. If the patch sets 0 replicas, the block
+        begins when the pods are gone. The test fails if the patch changes nothing, if the API server ignores a part of
+        it, or if something else reverts it. PodDisruptionBudgets don't limit a patch.
 
-        The rollback also replaces the pods that have started with a patched template, ConfigMap, Secret,
-        ServiceAccount, LimitRange or Namespace: gracefully, one at a time, and within their disruption budgets. If that
-        is not safe, as for the pod of a Job, the test fails and names them. In older pods, the kubelet restores a
-        mounted file at its next sync.
+        A new pod template is rolled out according to the workload's update strategy. Leaving the block waits for up to
+        120 seconds until that rollout has finished. The test fails if the rollout has not finished by then, or has
+        reached no pod. Evenkeel does not restart pods to make them read a patched ConfigMap or Secret: nest the fault
+        `rolling-update` in the block for that.
 
-        The object must be cluster-scoped, a workload, or in the namespace of `app` or one of `disruption.namespaces`.
-        The blast radius is computed for a workload's replicas and template, a Service's selector, a budget's limits, a
-        pod, and a node's labels, taints and cordon. Other patches need `--accept-outage`.
+        The rollback restores only the fields that the patch changed, and keeps what others have changed meanwhile.
+        Until the rollback, the original values are kept in a private file in the state directory. The rollback also
+        removes the patched template from the revision history of a Deployment, StatefulSet or DaemonSet.
+
+        Pods may have started while a template, ConfigMap, Secret, ServiceAccount, LimitRange or Namespace was patched.
+        The rollback replaces these pods gracefully, one at a time, and within their disruption budgets. If a pod can't
+        be replaced safely, such as the pod of a Job, the test fails and names the pod. In pods that started before the
+        patch, the kubelet restores a mounted file at its next sync.
+
+        The object must be cluster-scoped, be a workload, be in the namespace of `app`, or be in a namespace that the
+        policy lists under `disruption.namespaces`. Evenkeel can compute the blast radius of a patch to a workload's
+        replicas and template, a Service's selector, a disruption budget's limits, a pod, and a node's labels, taints
+        and cordon. Any other patch needs `--accept-outage`.
 
         Args:
             name: The object, as KIND/[NAMESPACE/]NAME. KIND is written as for kubectl, such as `deploy` or
                 `clusters.postgresql.cnpg.io`. The namespace has the same default as in `fault`.
             patch: A JSON merge patch: None removes a field, and a list replaces the whole list.
-            app: An application that must be healthy before and after. The default is the patched workload, or else
-                that of `--app`.
-            stuck: If True, the new template is a bad release. Leaving the block waits until a new pod crashes
-                repeatedly or lacks its image or configuration, or until one is unready after 120 seconds without
-                progress. The test fails if the rollout finishes.
+            app: An application that must be healthy before and after the block. The default is the patched workload, or
+                else the application of `--app`.
+            stuck: If True, the new template is expected to be a bad release, and the test fails if its rollout
+                finishes. Leaving the block waits until a new pod crashes repeatedly, lacks its image or configuration,
+                or is still not Ready after 120 seconds without progress.
 
         Raises:
             ValueError: `name` is malformed, or `stuck` is given for a patch without a template.
@@ -274,16 +305,18 @@ class Chaos:
         return self._block(runner.experiment_of(fault), fault, settings)
 
     def observe(self, *, app: str | None = None) -> AbstractContextManager[FaultBlock]:
-        """Follow an application while the code in a `with` statement changes it, such as by `helm upgrade`.
+        """Watch an application while the code in a `with` statement changes it, for example with `helm upgrade`.
 
-        Nothing is injected, and the change is neither checked nor undone. Leaving the block waits for up to 300 seconds
-        until the rollout has finished, and then for a healthy cluster; `FaultBlock.wait_for_recovery` can wait longer.
-        The test fails if that times out, if a stop condition triggers, or if nothing has happened to the application's
-        pods 30 seconds after the code ends. Once a fault may explain their changes, its spec must have changed too.
-        What a HorizontalPodAutoscaler or KEDA does is no change.
+        Evenkeel injects no fault, and it neither checks nor rolls back your change. Leaving the block waits for up to
+        300 seconds until the rollout has finished, and then waits for a healthy cluster. To allow more time, call
+        `FaultBlock.wait_for_recovery`. The test fails if a wait times out, or if a stop condition triggers.
+
+        The test also fails if the application's pods have not changed 30 seconds after the code ends. If a fault could
+        explain the changes to the pods, the application's spec must have changed too. Scaling by a
+        HorizontalPodAutoscaler or by KEDA does not count as a change.
 
         Args:
-            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is the application of `--app`.
         """
         __tracebackhide__ = True
         return self._with_check.expect("observe", changes.observing(self._block, self._settings_with(app=app)))
@@ -291,6 +324,7 @@ class Chaos:
     def _block(
         self, experiment: Definition, fault: Fault, settings: Settings, *, start: bool = True
     ) -> AbstractContextManager[FaultBlock]:
+        """Return the context manager that runs `fault` in a `Block`, with the probes and stop conditions it needs."""
         __tracebackhide__ = True
         self._before_fault()
         run = preparation.open_run(experiment, settings, fault)
@@ -306,6 +340,7 @@ class Chaos:
 
     @contextmanager
     def _recording(self, block: Block) -> Iterator[None]:
+        """Keep a record of `block` for the reports, and close the record when the `with` statement ends."""
         record = BlockRecord(block)
         self._records.append(record)
         self._faults.append(block.run.times)
@@ -315,27 +350,32 @@ class Chaos:
             record.close(self._request.node, self._clients)
 
     def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
+        """Return the context manager that runs `client`. The test fails if it never enters that context manager."""
         return self._with_check.expect(f"client {client.name}", running(client, self._clients, self._faults))
 
     def probe(self, service: str, request: str | None = None) -> AbstractContextManager[Client]:
-        """Send requests to a Service from a pod in the cluster during a `with` statement, as a `client`.
+        """Send requests to a Service from a pod in the cluster during a `with` statement, and yield a `Client`.
 
-        An HTTP request is sent on new connections, on kept-alive ones without retries, and in a session with cookies.
-        `Figures.request` has each manner under a name such as "GET / to shop/web (kept alive)". A response fails if it
-        is later than the request's timeout, and has "timed out" if there is none within 10 seconds. The pod avoids the
-        nodes of the Service's pods if it can.
+        Each HTTP request is sent in three ways: on new connections, on kept-alive connections without retries, and in a
+        session with cookies. To get the figures of one way, pass a name such as "GET / to shop/web (kept alive)" to
+        `Figures.request`.
+
+        A request fails if its response comes after the request's timeout. Its error is "timed out" if no response comes
+        within 10 seconds. If possible, the probe pod runs on a node that has no pod of the Service.
 
         Args:
             service: The Service, as [NAMESPACE/]NAME.
             request: A method and a path, such as "GET /cart", which selects one of the policy's `probes`. A GET request
-                need not be defined there. The default is all of the policy's; without any, it is `GET /` if the Service
-                responds to that, or else its health check.
+                need not be defined in the policy. By default, all of the policy's probes for the Service are sent. If
+                the policy has none, `GET /` is sent if the Service responds to that, and otherwise the Service's health
+                check.
         """
         __tracebackhide__ = True
         self._before_fault()
         return self._client(ProbeClient(self._settings, self._qualified(service), request))
 
     def _qualified(self, service: str) -> str:
+        """Return a Service's name as NAMESPACE/NAME, with the default namespace if the test gave none."""
         if "/" in service:
             return service
         return f"{aiming.namespace(self._settings, None, self._run_names_app())}/{service}"
@@ -343,25 +383,29 @@ class Chaos:
     def client(
         self, call: Callable[[], object], *, rate: float = 10, timeout_s: float = 5, name: str | None = None
     ) -> AbstractContextManager[Client]:
-        """Call a function again and again during a `with` statement, and record what it experiences.
+        """Call a function repeatedly in the background during a `with` statement, and record the result of each call.
 
-        The block begins after the first success, and the test fails if there is none. Within a fault's block, it
-        begins after the first call, which may fail: assert on `errors` that it does so for the right reason. It then
-        misses the fault's beginning, so it is refused within a kill, a rollout or a drain that has not recovered.
+        The block begins after the first successful call, and the test fails if no call succeeds.
 
-        Calls don't overlap, so one connection can serve them all. The exception is a plain function that exceeds
-        `timeout_s`: it is left behind in its thread while the calls go on. An async one is cancelled. All async
-        functions share one event loop, which is not the test's, so they must open their connections themselves.
+        If the client starts within the block of a fault, its block begins after the first call, even if that call
+        fails. Assert on `errors` to check that calls fail for the reason that you expect. Such a client misses the
+        beginning of the fault. It is therefore refused during a kill, a rollout or a drain from which the cluster has
+        not yet recovered.
+
+        Calls don't overlap, so they can all use one connection. The exception is a plain function that exceeds
+        `timeout_s`: it keeps running in its thread while the next calls begin. An async function is cancelled instead.
+        All async functions share one event loop, which is not the test's loop, so they must open their own connections.
 
         Args:
-            call: A plain or async function. It fails by raising an exception, or by returning False, an HTTP response
-                with a status of 400 or more, an exception, a failed `CompletedProcess`, a tuple that begins with False,
-                or a list with one of the last four. A number fails if it is the non-zero exit code of a process that
-                the call has started, as from `os.system`, or if it is 400 to 599 and every success has returned 200 to
-                204. Any other value succeeds.
-            rate: The calls a second. There are fewer while a call takes longer than the interval.
-            timeout_s: The seconds after which a call has failed, whether or not it returns.
-            name: Its name in messages and reports. The default is the function's.
+            call: A plain or async function without arguments. A call fails if it raises an exception or returns False.
+                It also fails if it returns an HTTP response with a status of 400 or more, an exception, a failed
+                `CompletedProcess`, a tuple that begins with False, or a list that contains any of these four. A
+                returned number is a failure in two cases: it is the non-zero exit code of a process that the call has
+                started, as with `os.system`, or it is between 400 and 599 and every successful call has returned 200 to
+                204. Any other value is a success.
+            rate: The number of calls per second. The actual rate is lower while a call takes longer than the interval.
+            timeout_s: The time in seconds after which a call counts as failed, even if it returns later.
+            name: The client's name in messages and reports. The default is the function's name.
 
         Raises:
             ValueError: `rate` or `timeout_s` is not a positive, finite number.
@@ -372,19 +416,24 @@ class Chaos:
     def writes(
         self, write: Callable[[int], object], *, read_back: ReadBack, rate: float = 10, timeout_s: float = 5
     ) -> AbstractContextManager[Writes]:
-        """Write consecutive numbers during a `with` statement, as a `client` that also finds lost and duplicated ones.
+        """Write consecutive numbers during a `with` statement, and find the writes that were lost or duplicated.
 
-        The first number is random and fits a signed 32-bit column, so rows that other tests have left don't matter.
-        To test a crash, use `container-kill`: after `pod-kill`, a program still gets SIGTERM and can save its data.
-        `DataStore` has both functions for seven kinds of databases and queues.
+        This works like `client`, and yields a `Writes`. The first number is random, so rows that other tests have left
+        don't matter. It fits a signed 32-bit column. `DataStore` provides `write` and `read_back` for seven kinds of
+        databases and queues.
+
+        To test a crash, use the fault `container-kill`. With `pod-kill`, a program still gets SIGTERM and can save its
+        data.
 
         Args:
-            write: Stores the number that it gets. If it succeeds, the write is acknowledged.
-            read_back: Returns every stored number once for each copy, as integers, texts or rows of one column. It is
-                called when `lost` or `duplicated` is read, and again for 5 seconds while it fails or a write is absent.
-                Only the replica that it reads is checked.
-            rate: The writes a second.
-            timeout_s: The seconds after which a write has failed. It may still be stored.
+            write: A function that stores the number that it gets. If the call succeeds, the write counts as
+                acknowledged.
+            read_back: A function that returns all stored numbers, as integers, strings or rows of one column. A number
+                that is stored twice must be returned twice. The function is called when the test reads `lost` or
+                `duplicated`, and is retried for 5 seconds while it fails or a write is missing. Only the replica that
+                it reads from is checked.
+            rate: The number of writes per second.
+            timeout_s: The time in seconds after which a write counts as failed. Such a write may still be stored.
 
         Raises:
             ValueError: `rate` or `timeout_s` is not a positive, finite number.
@@ -394,21 +443,24 @@ class Chaos:
     def journey(
         self, source: str | Callable[[], object], *, rate: float = 2, timeout_s: float = 10
     ) -> AbstractContextManager[Journey]:
-        """Repeat a function or an existing test during a `with` statement, as a `client` that also finds lost work.
+        """Repeat a function or an existing test during a `with` statement, and find accepted work that was lost.
 
-        The function may return a check: a plain or async function that says later whether the accepted job is done, or
-        the write is stored. A check holds if it returns a true value that is no failure as for `client`. One that is no
-        lambda may assert instead, and return nothing. Checks run in several threads at once, beside the calls, so they
-        must not share a connection that is not thread-safe.
+        This works like `client`, and yields a `Journey`. The function may return a check, which is a plain or async
+        function that Evenkeel calls later. For example, a journey submits a job, and its check says whether that job is
+        done.
 
-        A test runs in a pytest process of its own, with the same fixtures each time. It has no check, and fails if it
-        skips itself.
+        A check passes if it returns a true value that `client` would not count as a failure. A check that is not a
+        lambda may instead use `assert` and return nothing. Checks run in several threads at once, while the calls go
+        on, so they must not share a connection that is not thread-safe.
+
+        If `source` is a test, it runs in a separate pytest process, and all its runs use the same fixtures. A test
+        returns no check, and a run in which it skips itself counts as failed.
 
         Args:
             source: A plain or async function without arguments, or "PATH::NAME" with PATH relative to the test's file.
-                If NAME starts with `test`, this is a pytest node id, which may have a class or parameters.
-            rate: The calls a second.
-            timeout_s: The seconds after which a call has failed, or a check has not answered.
+                If NAME starts with `test`, the string is a pytest node id, which may include a class or parameters.
+            rate: The number of calls per second.
+            timeout_s: The time in seconds after which a call counts as failed, and a check counts as unanswered.
 
         Raises:
             ValueError: `rate` or `timeout_s` is not a positive, finite number.
@@ -429,15 +481,18 @@ class Chaos:
     ) -> AbstractContextManager[Client]:
         """Run a locustfile during a `with` statement, with or without a fault.
 
-        The block begins when all users run and, outside a fault's block, each request has succeeded. The test fails if
-        that does not happen, if Locust or a user stops, or if a task raises an exception without a failed request.
-        Omitted arguments come from pytest's options, and then from `traffic` in the policy, as does the timeout.
+        The block begins when all users are running. Outside the block of a fault, it also waits until each request has
+        succeeded. The test fails if this does not happen, if Locust or a user stops, or if a task raises an exception
+        without a failed request.
+
+        Omitted arguments come from pytest's options, and then from `traffic` in the policy. The timeout of a request
+        also comes from `traffic`.
 
         Args:
-            locustfile: Its path, relative to the test's file.
-            host: The host for its users.
+            locustfile: The path of the locustfile, relative to the test's file.
+            host: The base URL to which Locust's users send their requests.
             users: The number of users.
-            spawn_rate: The users that start each second.
+            spawn_rate: The number of users that start per second.
 
         Raises:
             ValueError: `users` or `spawn_rate` is out of range.
@@ -452,7 +507,7 @@ class Chaos:
         return self._client(LocustClient(traffic, locustfiles.default_host(settings)))
 
     def restarts(self, app: str) -> int:
-        """Return how often the containers of an application's present pods have restarted since those were created.
+        """Return the sum of the container restart counts of an application's current pods.
 
         Args:
             app: The application, as [KIND/]NAMESPACE/NAME.
@@ -468,8 +523,8 @@ class Chaos:
     def query(self, promql: str) -> list[InstantSample]:
         """Evaluate a PromQL expression now, and return its series, each with `labels` and a `value`.
 
-        The list is empty only if Prometheus says that nothing matches. The test fails if no Prometheus is configured,
-        or if it is unreachable, rejects the expression or has only a part of the data.
+        The list is empty only if Prometheus responds that nothing matches. The test fails if no Prometheus is
+        configured, or if Prometheus is unreachable, rejects the expression or returns only partial data.
         """
         __tracebackhide__ = True
         return self._metrics.query(promql)
@@ -488,23 +543,27 @@ class Chaos:
         spawn_rate: float | None = None,
         max_outage_s: float | None = None,
     ) -> Outcome:
-        """Inject a fault, roll it back, and fail the test unless the verdict is `pass`.
+        """Inject a fault under Evenkeel's own probes, roll it back, and fail the test unless the verdict is `pass`.
 
-        The fault is over when this returns or raises. `unknown`, a refusal, and a fault that the cluster does not
-        support all fail the test. Omitted arguments come from pytest's options, and then from the policy.
+        The fault is over when this method returns or raises. The test also fails if the verdict is `unknown`, if the
+        fault is refused, or if the cluster does not support the fault. Omitted arguments come from pytest's options,
+        and then from the policy.
 
         Args:
             fault: A name or id from `evenkeel explain faults`, or a Chaos Toolkit file, relative to the test's file.
-            app: The application, as [KIND/]NAMESPACE/NAME. Only that of `--app` gets the run's URL and traffic.
-            on: The victim, as for `fault`. A worker or zone must run a pod of the application.
-            target: One of the fault's targets. A zone outage hits the zone with most of the application's pods.
+            app: The application, as [KIND/]NAMESPACE/NAME. The run's `--app-url` and locustfile apply only to the
+                application of `--app`.
+            on: The object to hit, as for `fault`. A worker node or a zone must run a pod of the application.
+            target: The variant of the fault. By default, a zone outage hits the zone with the most pods of the
+                application.
             edges: For a fault on dependencies, pairs of CALLER=DEPENDENCY as for `--edge`.
-            locustfile: The traffic during the fault, relative to the test's file.
+            locustfile: The path of a locustfile that runs during the fault, relative to the test's file.
             host: The host for the locustfile.
-            users: The number of its users.
-            spawn_rate: The users that start each second.
-            max_outage_s: The longest outage allowed for the application's probes and for each request of the
-                locustfile. The default is the policy's limit, also where the tier need not survive this fault.
+            users: The number of Locust's users.
+            spawn_rate: The number of users that start per second.
+            max_outage_s: The longest outage, in seconds, that is allowed for the application's probes and for each
+                request of the locustfile. The default is the policy's limit, which applies here even if the
+                application's tier does not have to survive this fault.
 
         Raises:
             ValueError: `max_outage_s` is negative or not finite, or `on` does not suit the fault.
@@ -528,17 +587,20 @@ class Chaos:
     def measure(self, fault: str, *, app: str | None = None, target: str = "") -> Outcome:
         """Inject a fault under Evenkeel's own probes, wait for the recovery, roll it back, and judge it by the policy.
 
-        This is `assert_survives` for controls. The application's tier decides whether it must survive the fault. Each
-        missed objective and failed check becomes a finding, and a fault without a verdict makes the control `unknown`;
-        the control goes on in both cases. A fault that the cluster does not support ends it as not applicable. In any
-        other test, it is the same as `assert_survives`. A failed `assert` ends a control, so measure all faults first.
+        This method is meant for controls, which are tests with the decorator `control`. In any other test, it does the
+        same as `assert_survives`.
 
-        A fault that has no verdict because other work starved the machine is injected once more.
+        In a control, the application's tier decides whether it must survive the fault. Each missed objective and each
+        failed check becomes a finding, and a fault without a verdict makes the control `unknown`. In both cases the
+        control keeps running. If the cluster does not support the fault, the control ends as not applicable. A failed
+        `assert` also ends a control, so measure all faults before you assert.
+
+        If a fault gets no verdict because other work starved the machine of CPU, it is injected once more.
 
         Args:
             fault: A name or id from `evenkeel explain faults`, or the path of a Chaos Toolkit file.
-            app: The application, as [KIND/]NAMESPACE/NAME. The default is that of `--app`.
-            target: One of the fault's targets, which are its variants.
+            app: The application, as [KIND/]NAMESPACE/NAME. The default is the application of `--app`.
+            target: The variant of the fault to run, as for `fault`.
         """
         __tracebackhide__ = True
         self._before_fault()
@@ -551,7 +613,10 @@ class Chaos:
         return Outcome(result, expect)
 
     def targets(self, fault: str) -> Iterator[str]:
-        """Yield the targets of a fault that this cluster supports. A control's report names the others."""
+        """Yield the names of a fault's targets (its variants) that this cluster supports.
+
+        In a control, the report names the targets that were left out.
+        """
         expect = controls.collector(self._request) or Expect()
         _, definition = runner.find_experiment(self._located(fault))
         return evaluation.available_targets(definition, self._settings.open_cluster(), expect)
@@ -565,10 +630,12 @@ class Chaos:
 
         Args:
             name: A name from `evenkeel explain load`.
-            variant: One of its variants. The variant `own` of `autoscaling` loads `app` at `--app-url` instead. On a
-                cluster that Evenkeel has created, `probes` loads it with the policy's requests or the run's locustfile.
-            rates: For `autoscaling`, the requests a second outside the peak and during it.
-            app: For those two, the Deployment as NAMESPACE/NAME. The default is that of `--app`.
+            variant: The variant of the load test. Two variants of `autoscaling` test your own application instead of
+                deploying a service. `own` sends the load to `app` at `--app-url`. `probes` sends the policy's requests
+                or runs the run's locustfile, and needs a cluster that Evenkeel has created.
+            rates: For `autoscaling`, the requests per second outside the peak and during the peak.
+            app: For the variants `own` and `probes`, the Deployment as NAMESPACE/NAME. The default is the application
+                of `--app`.
 
         Raises:
             NotApplicable: In a control, the cluster lacks something that the load test needs.
@@ -581,6 +648,7 @@ class Chaos:
         return load_outcome.run(self._request, name, variant, rates, settings)
 
     def _survived(self, fault: str, target: str, settings: Settings) -> Outcome:
+        """Run the fault as an experiment, and return its outcome. The test fails unless the verdict is `pass`."""
         __tracebackhide__ = True
         result = self._run(fault, target, settings)
         if result.verdict != Verdict.PASS:
@@ -591,6 +659,7 @@ class Chaos:
         return Outcome(result)
 
     def _located(self, fault: str) -> str:
+        """Resolve the path of a Chaos Toolkit file against the test's directory. Return any other name unchanged."""
         return str(self._request.path.parent / fault) if runner.names_file(fault) else fault
 
     def _aim(self, name: str | Fault, on: str | PodSelector | None, app: str | None, target: str) -> dict[str, Any]:
@@ -600,10 +669,11 @@ class Chaos:
         )
 
     def _run_names_app(self) -> bool:
+        """Return whether the user chose an application with `--app`, instead of leaving it at its default."""
         return self._settings.app != OPTIONS["app"].default or is_set(self._request.config, "app")
 
     def _settings_with(self, **arguments: Any) -> Settings:
-        """Return the run's settings with those arguments of a test that are not None."""
+        """Return the run's settings, overridden by a test's arguments. Arguments that are None are ignored."""
         __tracebackhide__ = True
         given = {name: value for name, value in arguments.items() if value is not None}
         settings = self._settings
@@ -615,7 +685,11 @@ class Chaos:
         return replace(settings, **given)
 
     def _for_another_application(self, *, has_locustfile: bool) -> Settings:
-        """Return the run's settings without those that describe its `--app`. The test fails if that is unclear."""
+        """Return the run's settings for a test whose application is not the one of `--app`.
+
+        The run's URL and traffic are removed, because they belong to `--app`. If the run has a URL or a locustfile but
+        no `--app`, nobody can tell which application they are for, and the test fails.
+        """
         __tracebackhide__ = True
         settings = self._settings
         if self._run_names_app():
@@ -630,7 +704,7 @@ class Chaos:
         return settings
 
     def _run(self, fault: str, target: str, settings: Settings) -> Experiment:
-        """Run the fault and record its result for the reports. A signal ends the session afterwards."""
+        """Run the fault and record its result for the reports. If SIGINT or SIGTERM has arrived, then end pytest."""
         __tracebackhide__ = True
         target = target or aiming.default_target(fault, settings)
         with interrupt.track_signals() as was_interrupted:
@@ -642,11 +716,15 @@ class Chaos:
 
 
 def _locustfile(settings: Settings) -> str:
+    """Return the path of the locustfile from the options or else the policy, or an empty string."""
     return settings.locustfile or (settings.load_profile().traffic.locustfile if settings.policy_traffic else "")
 
 
 def _same_application(run: Settings, test: Settings) -> bool:
-    """Return whether both target the same workload, and not through two different Services."""
+    """Return whether the run's and the test's settings name the same application.
+
+    Two different Services count as different applications, even if they lead to the same workload.
+    """
     targets_caller = test.edges and test.app == OPTIONS["app"].default
     named = {run.applications[0], test.named_edges[0].caller if targets_caller else test.applications[0]}
     if len(named) == 1:

@@ -1,4 +1,7 @@
-"""Reads the Events and the pods' logs of a block's time. What can't be read is said, and never fails a test."""
+"""Reads the Events and pod logs from the time of a block, as attachments for the report.
+
+If something can't be read, the attachment says so. This never fails a test.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,8 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource_path
 
 MAX_PODS = 10
-_MARGIN = timedelta(seconds=2)  # Events have whole seconds, by the clocks of other machines
+# Timestamps of Events are whole seconds, and come from the clocks of other machines.
+_MARGIN = timedelta(seconds=2)
 
 
 class _Subject(msgspec.Struct):
@@ -39,12 +43,13 @@ class _Event(msgspec.Struct, rename="camel"):
     series: _Series | None = None
 
     def times(self) -> Iterator[datetime]:
+        """Return all timestamps that the Event has. Which fields are set depends on the component that wrote it."""
         repeated = None if self.series is None else self.series.last_observed_time
         return filter(None, (self.first_timestamp, self.event_time, self.last_timestamp, repeated))
 
 
 def read(run: ExperimentRun, result: Experiment, *, with_logs: bool) -> dict[str, str]:
-    """Return redacted texts by their titles, or none if nothing was injected."""
+    """Return the redacted text of each attachment by its title. The result is empty if nothing was injected."""
     if result.injected is None or result.finished is None:
         return {}
     start, end = parse_timestamp(result.injected) - _MARGIN, parse_timestamp(result.finished) + _MARGIN
@@ -59,6 +64,7 @@ def read(run: ExperimentRun, result: Experiment, *, with_logs: bool) -> dict[str
 
 
 def _events(run: ExperimentRun, start: datetime, end: datetime) -> str:
+    """Return one line for each Event between `start` and `end` in the block's namespaces or about a node."""
     context = run.context
     namespaces = {run.victim.namespace, *(app.namespace for app in context.applications)} - {""}
     queries: dict[str, dict[str, str]] = {namespace: {} for namespace in sorted(namespaces)}
@@ -83,7 +89,11 @@ def _events(run: ExperimentRun, start: datetime, end: datetime) -> str:
 
 
 def _pods(run: ExperimentRun) -> list[Pod]:
-    """Return the victims that still exist, and then the applications' pods, those that are not Ready first."""
+    """Return up to `MAX_PODS` pods whose logs to attach.
+
+    The pods that the fault hit come first, if they still exist. The applications' unready pods follow, and then their
+    Ready pods.
+    """
     context, victim = run.context, run.victim
     names = victim.names[:MAX_PODS] if victim.kind in ("Pod", "Pods") else ()
     hit = [context.rest.find(resource_path("pods", victim.namespace, name), Pod) for name in names]

@@ -1,4 +1,7 @@
-"""A block's entry in run.json. Its limits are the author's assertions, so its verdict follows the test's outcome."""
+"""Builds the entry in run.json for a block of a test.
+
+The test's assertions take the place of the policy's limits, so the entry's verdict depends on whether the test passed.
+"""
 
 from __future__ import annotations
 
@@ -34,8 +37,9 @@ class BlockRecord:
     """One block, and the worst outcome of the tests that relied on it."""
 
     block: Block
-    fixture: str = ""  # that opened it, until its teardown: every test that uses the fixture may assert on the block
-    closed: Experiment | None = None  # what the block alone has shown
+    # The fixture that opened the block, until its teardown. Every test that uses it may assert on the block.
+    fixture: str = ""
+    closed: Experiment | None = None  # the block's result without any test's outcome; None while it is open
     outcome: Decision | None = None
     attachments: dict[str, str] | None = None
     _entry: dict[str, Any] = field(default_factory=dict)
@@ -53,7 +57,10 @@ class BlockRecord:
         self.publish(item, clients)
 
     def verify_recovery(self, faults: Sequence[FaultTimes]) -> str:
-        """Ask Prometheus about a closed block, once. Return why the block no longer passes, or an empty string."""
+        """Check in Prometheus that the cluster recovered after the closed block. Later calls do nothing.
+
+        Return the reason if the block had passed and now no longer does, and otherwise an empty string.
+        """
         if self.closed is None or self._is_verified:
             return ""
         self._is_verified = True
@@ -73,7 +80,10 @@ class BlockRecord:
             self.outcome = outcome
 
     def publish(self, item: pytest.Item, clients: Sequence[Client]) -> None:
-        """Add the entry of a closed block to the properties of `item`, or update it there and in pytest's reports."""
+        """Judge the closed block with the clients' calls and the test's outcome, and attach the entry to `item`.
+
+        The entry is one dict that is updated in place, so pytest's earlier reports see later changes too.
+        """
         if self.closed is None:
             return
         seen = {client: calls for client in clients if (calls := calls_during(client, self.run.times))}
@@ -98,7 +108,11 @@ class BlockRecord:
 
 
 def _services(block: Experiment, clients: Sequence[Client]) -> list[ServiceResult]:
-    """Return what the probes have shown. Beside a client of the test's own, they need not test anything."""
+    """Return the result for each Service that was probed during the block.
+
+    If the test also had other clients than probes, no Service is marked as user-facing, because those clients may have
+    done the testing.
+    """
     probes = [client._service_result() for client in clients if isinstance(client, ProbeClient)]
     probed = best_by_name([*block.services, *probes]) if block.proof.proven else block.services
     return [replace(service, user_facing=len(probes) == len(clients)) for service in probed]

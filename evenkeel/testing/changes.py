@@ -1,4 +1,4 @@
-"""Makes blocks of a test's own changes: `Chaos.patched` and `Chaos.observe`."""
+"""Helpers for `Chaos.patched` and `Chaos.observe`, the blocks in which the test chooses the change."""
 
 from __future__ import annotations
 
@@ -21,7 +21,10 @@ from evenkeel.testing.fault_block import FaultBlock
 
 
 def find_object(name: str, run: Settings, app: str | None, run_names_app: bool) -> NamedObject:
-    """Return the object that a test names. The test fails if its kind is unknown. Raises `ValueError`."""
+    """Return the object that a test names as KIND/[NAMESPACE/]NAME.
+
+    The test fails if the kind is unknown. Raises `ValueError` if the name is malformed.
+    """
     __tracebackhide__ = True
     try:
         return NamedObject.find(Rest.for_cluster(run.open_cluster()), name, aiming.namespace(run, app, run_names_app))
@@ -30,7 +33,11 @@ def find_object(name: str, run: Settings, app: str | None, run_names_app: bool) 
 
 
 def with_applications(settings: Settings, named: NamedObject, *, names_app: bool) -> Settings:
-    """Return the settings with the patched workload among the applications, and without one that nobody has named."""
+    """Return the settings with the applications that the block of a patch must watch.
+
+    A patched workload is added to them. For any other object, the default application is removed, unless the user has
+    named it or a stop condition needs to probe it.
+    """
     if named.workload:
         return replace(settings, app=tuple(dict.fromkeys([*settings.applications, named.workload])))
     return settings if names_app or aiming.is_probed(settings) else replace(settings, app=())

@@ -40,7 +40,8 @@ AnyClient = TypeVar("AnyClient", bound="Client")
 
 POLL_S = 0.05
 MIN_WARM_UP_S = 3.0
-_MISTAKES = (NameError, ImportError, AttributeError, TypeError)  # in the function itself: no fault explains them
+# These exceptions are bugs in the client's function, which no fault can explain.
+_MISTAKES = (NameError, ImportError, AttributeError, TypeError)
 
 
 class HasTimes(Protocol):
@@ -51,10 +52,11 @@ class HasTimes(Protocol):
 
 
 class Figures:
-    """What a client has experienced, in its whole block or during one fault.
+    """The numbers that describe a client's calls, either in its whole block or during one fault.
 
-    Reading a figure that was not measured fails the test. Within the client's block, a figure covers the time until
-    now, and reading it waits for the calls in flight.
+    If Evenkeel can't give a trustworthy value for a figure, the figure is "not measured", and reading it fails the test
+    with the reason. If you read a figure within the client's block, Evenkeel waits for the calls in flight, and the
+    figure covers the time until now.
     """
 
     def __init__(self, name: str, read: Callable[[bool], CallHistory], fault: HasTimes | None = None) -> None:
@@ -82,7 +84,10 @@ class Figures:
 
     @property
     def errors(self) -> dict[str, int]:
-        """How often each error occurred, the most frequent first. Credentials are removed from the texts."""
+        """The number of failed calls for each error message, the most frequent first.
+
+        Credentials are removed from the messages.
+        """
         __tracebackhide__ = True
         return self._figure("errors", figures.errors)
 
@@ -94,21 +99,27 @@ class Figures:
 
     @property
     def success_rate(self) -> float:
-        """The share of successes, from 0 to 1. Calls that were not made while another hung count against it.
+        """The share of calls that succeeded, from 0 to 1.
 
-        If calls failed or hung until a fault's rollback, it is not measured when the time around the fault would more
-        than halve the share of failures. It still depends on how long the block lasts: to show that an outage ends by
-        itself, assert on `max_outage_s`.
+        While a call hangs, the client makes no further calls. These missed calls count against the rate.
+
+        The rate depends on how long the block lasts, because healthy time dilutes the failures. If calls failed or hung
+        until a fault's rollback, and the time outside the fault would more than halve the share of failures, the rate
+        is not measured. To show that an outage ends by itself, assert on `max_outage_s`.
         """
         __tracebackhide__ = True
         return self._figure("success_rate", figures.success_rate)
 
     @property
     def max_outage_s(self) -> float:
-        """The most seconds in which no call succeeded, or in which calls kept failing between successes.
+        """The length of the longest outage, in seconds.
 
-        It is an upper bound, and so at least the time between two calls: for "no outage", assert `failed == 0`.
-        It is not measured until the outage has ended, nor if it lasted until a fault such as a freeze was rolled back.
+        An outage is a period in which no call succeeded, or in which calls kept failing between successes. The value is
+        an upper bound, so it is never less than the time between two calls. To assert that there was no outage, use
+        `failed == 0`.
+
+        The figure is not measured while the outage is still going on. It is also not measured if the outage lasted
+        until the rollback of a fault such as a freeze.
         """
         __tracebackhide__ = True
         return round(self._figure("max_outage_s", figures.max_outage_s), 3)
@@ -121,20 +132,21 @@ class Figures:
 
     @property
     def p99_s(self) -> float:
-        """The seconds that 99% of the successes did not exceed. One that hung also counts for each that it held up.
+        """The 99th percentile of the duration of the successful calls, in seconds.
 
-        It is not measured if it depends on a call that hung until a fault's rollback. It says nothing about calls that
-        failed or timed out, so assert on `failed` too.
+        A call that hung also counts once for each call that it kept from being made. The figure is not measured if it
+        depends on a call that hung until a fault's rollback. It ignores calls that failed or timed out, so assert on
+        `failed` too.
         """
         __tracebackhide__ = True
         return self._figure("p99_s", partial(figures.latency_s, share=0.99))
 
     def during(self, fault: HasTimes) -> Self:
-        """Return the figures for one fault, throughout which the client must have run.
+        """Return the figures for the time of one fault. The client must have run throughout that fault.
 
-        They cover the time from the injection until the application was healthy again. Only `succeeded` is narrower:
-        it counts the calls that began after the fault was proven and ended before its rollback. `lost` and
-        `duplicated` also cover all earlier calls, because a fault can lose what was stored before it.
+        The figures cover the time from the injection until the application was healthy again, with two exceptions.
+        `succeeded` counts only the calls that began after the fault was proven and ended before its rollback. `lost`
+        and `duplicated` also cover all earlier calls, because a fault can lose data that was stored before it.
         """
         narrowed = copy.copy(self)
         narrowed._fault = fault
@@ -156,6 +168,7 @@ class Figures:
         return self.name if self._fault is None else f"{self.name} during {self._fault}"
 
     def _span(self, *, wait: bool) -> Span:
+        """Return the calls and the period that the figures cover. With `wait`, first wait for the calls in flight."""
         times = None if self._fault is None else replace(self._fault.times)  # another thread may go on with the fault
         return figures.span_of(self._read(wait), times)
 
@@ -164,6 +177,7 @@ class Figures:
         return self._measured(name, lambda: compute(self._span(wait=True)))
 
     def _measured(self, name: str, compute: Callable[[], T]) -> T:
+        """Return the result of `compute`, or fail the test if the figure called `name` was not measured."""
         __tracebackhide__ = True
         try:
             return compute()
@@ -178,19 +192,21 @@ class Client(Figures, ABC):
     def __init__(self, name: str, patience_s: float) -> None:
         super().__init__(name, lambda wait: replace(self._history(wait), faults=self._faults))
         self._faults: Sequence[FaultTimes] = ()
-        self._patience_s = patience_s + MAX_SAMPLE_WAIT_S  # until a new call must have an outcome
+        self._patience_s = patience_s + MAX_SAMPLE_WAIT_S  # the longest wait for the result of a new call
         self._started = NEVER
         self._final: CallHistory | None = None
 
     def succeeding(self) -> bool:
-        """Return whether the next calls all succeed: at least three, for at least 2 seconds.
+        """Wait for new calls, and return whether they all succeed.
 
-        Earlier successes never count. The test fails if the client's block has ended.
+        To return True, this needs at least three calls over at least 2 seconds. Earlier calls never count. The test
+        fails if the client's block has ended.
         """
         __tracebackhide__ = True
         return self._measured("succeeding", self._next_outcome)
 
     def _next_outcome(self) -> bool:
+        """Wait until the calls from now on show whether the client succeeds. Raises `NotMeasuredError` otherwise."""
         asked = time.monotonic()
         timeout_s = figures.STEADY_S + SUCCESS_THRESHOLD * self._patience_s
         for _ in attempts(timeout_s, POLL_S):
@@ -205,6 +221,7 @@ class Client(Figures, ABC):
         )
 
     def _history(self, wait: bool) -> CallHistory:
+        """Return the calls up to now. With `wait`, first wait until the calls in flight have ended."""
         asked = time.monotonic()
         for _ in attempts(self._patience_s, POLL_S):
             if self._final is not None:
@@ -218,7 +235,10 @@ class Client(Figures, ABC):
 
     @abstractmethod
     def _start(self, *, disturbed: bool) -> float:
-        """Start the calls, and return when the warm-up ended. If `disturbed`, they need not succeed."""
+        """Start the calls, and return the monotonic time at which the warm-up ended.
+
+        `disturbed` says that a fault is in effect already, so that the first calls may fail.
+        """
 
     @abstractmethod
     def _recorded(self) -> CallHistory:
@@ -246,6 +266,11 @@ class FunctionClient(Client):
         return self._warm_up(disturbed=disturbed)
 
     def _warm_up(self, *, disturbed: bool) -> float:
+        """Wait for the first successful call, and return the monotonic time from which calls count.
+
+        Normally, calls count from the end of the first success. If a fault is in effect (`disturbed`), all calls count,
+        and a failed call ends the wait too unless it shows a bug in the function. The test fails if the wait times out.
+        """
         __tracebackhide__ = True
         schedule = self._schedule
         deadline = time.monotonic() + max(MIN_WARM_UP_S, schedule.timeout_s)
@@ -279,7 +304,8 @@ class FunctionClient(Client):
 class Writes(FunctionClient):
     """A client that writes consecutive numbers. `Chaos.writes` yields it.
 
-    Each use of `lost` or `duplicated` reads the numbers back, so it also shows what a fault after the block has done.
+    Every access to `lost` or `duplicated` reads the stored numbers again. These figures therefore also show the damage
+    of a fault that came after the client's block.
     """
 
     def __init__(self, write: Callable[[int], object], read: read_back.ReadBack, rate: float, timeout_s: float) -> None:
@@ -300,9 +326,11 @@ class Writes(FunctionClient):
         return self._figure("duplicated", partial(self._anomalies, DUPLICATED))
 
     def _anomalies(self, kind: str, span: Span) -> list[int]:
+        """Read the stored numbers back, and return the numbers of one `kind`: `LOST` or `DUPLICATED`."""
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
-        # An acknowledgement counts however slow its path was, and a write's number is its place among all calls.
+        # Use the unfiltered calls. An acknowledgement counts even if the relay was slow, and the number of a write
+        # follows from its position among all calls.
         writes = self._schedule.history(self._started).between(-NEVER, span.end if self._fault else NEVER)
         found = read_back.check(writes, self._first, self._read_back, self._schedule.timeout_s)
         if not found[kind] and len(found[LOST]) == sum(not write.error for write in writes):
@@ -313,7 +341,8 @@ class Writes(FunctionClient):
 class Journey(FunctionClient):
     """A client whose calls may return checks of the work that was accepted. `Chaos.journey` yields it.
 
-    Each use of `lost` evaluates all checks again, so it also shows what a fault after the block has done.
+    Every access to `lost` evaluates all checks again. The figure therefore also shows the damage of a fault that came
+    after the client's block.
     """
 
     def __init__(self, journey: journeys.Journey, redelivery_s: float) -> None:
@@ -329,21 +358,24 @@ class Journey(FunctionClient):
 
     @property
     def lost(self) -> int:
-        """The number of accepted calls whose check does not hold. A call that failed or timed out is never lost.
+        """The number of successful calls whose check does not pass. A call that failed or timed out is never lost.
 
-        Checks are retried until none has begun to hold for the policy's `redelivery_s`, which is 60 seconds by default.
-        One that has failed must then hold several times in a row, because replicas may differ. It is not measured if no
-        call has returned a check, if one can't reach its server and no other shows a loss, or if a backlog still drains
-        after four times that period.
+        Evenkeel retries the failing checks until no further check has passed for the policy's `redelivery_s`, which is
+        60 seconds by default. A check that has failed once must then pass several times in a row, because replicas may
+        give different answers.
+
+        The figure is not measured in three cases: no call has returned a check, a check can't reach its server and no
+        other check shows a loss, or a backlog is still draining after four times `redelivery_s`.
         """
         __tracebackhide__ = True
         return self._figure("lost", self._lost)
 
     def burst(self) -> None:
-        """Begin 40 further calls in the background, 8 a second and at most 16 at once, as several users would.
+        """Start 40 additional calls in the background, 8 per second and at most 16 at once, as several users would.
 
-        Calls that overlap can exhaust a pool, and are in flight when a process is killed. Their checks count for
-        `lost`, and no other figure includes them. The test fails if the journey is a pytest test.
+        Overlapping calls can exhaust a connection pool, and make it likely that work is in flight when a process is
+        killed. The checks of these calls count for `lost`, but no other figure includes the calls. The test fails if
+        the journey is a pytest test.
         """
         __tracebackhide__ = True
         if not self._journey.can_overlap:
@@ -351,6 +383,7 @@ class Journey(FunctionClient):
         self._journey.burst()
 
     def _lost(self, span: Span) -> int:
+        """Evaluate the checks of the calls up to the end of `span`, and return how many never pass."""
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
         later = (call.start for call in span.history.calls if self._fault and call.start > span.end)
@@ -412,9 +445,11 @@ class LocustClient(Client):
 
 @contextmanager
 def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTimes] = ()) -> Iterator[AnyClient]:
-    """Run `client` during a `with` statement, and add it to `clients` once it works. An exception ends it at once.
+    """Run `client` during a `with` statement, and add it to `clients` after its warm-up.
 
-    The caller adds each fault to `faults`, so that a client which has missed one has no figures.
+    A normal exit waits for the calls in flight, whereas an exception stops the client at once. `faults` is a list to
+    which the caller keeps adding the times of each fault. With it, a client that has missed a fault reports its figures
+    as not measured.
     """
     __tracebackhide__ = True
     in_effect = [run for run in runs_in_effect() if run.fault.is_injected]
@@ -445,7 +480,10 @@ def _unfinished_disruption() -> str:
 
 
 def await_samples(clients: Iterable[Client], times: FaultTimes) -> None:
-    """Wait until each open client has met a fault. A very short one would otherwise seem to be harmless."""
+    """Wait until each running client has made calls during the fault with these `times`.
+
+    Without this wait, a very short block could end before any call, and its fault would seem harmless.
+    """
     for client in clients:
         for _ in attempts(figures.STEADY_S + client._patience_s, POLL_S):
             if client._final is not None or figures.has_sampled(client._recorded(), times):
@@ -459,7 +497,10 @@ def recorded_calls(client: Figures) -> list[Call]:
 
 
 def calls_during(client: Figures, times: FaultTimes) -> CallHistory | None:
-    """Return what a client has seen of a fault, if anything. Its calls since the preflight are the warm-up."""
+    """Return the client's calls during the fault with these `times`, or None if it did not run then.
+
+    The calls between the fault's preflight and its injection are included as the warm-up.
+    """
     history = client._read(False)
     start, end = max(times.injected, history.start), min(times.effects_ended, history.end)
     calls = history.between(max(history.start, times.started), end)

@@ -1,4 +1,7 @@
-"""The cluster of a project's tests: one that exists, one that a provider creates, or one that a fixture creates."""
+"""Chooses and connects to the cluster for a project's tests.
+
+The cluster may exist already, or a provider such as kind or one of the project's fixtures may create it.
+"""
 
 from __future__ import annotations
 
@@ -34,13 +37,13 @@ def choose(config: pytest.Config) -> bool:
 
 
 def awaits_fixture(config: pytest.Config) -> bool:
-    """Return whether the options name a context that did not exist when pytest started."""
+    """Return whether a fixture must create the cluster: `--context` names one that was missing when pytest started."""
     session = get_session(config)
     return session.choice is None and bool(session.option("context"))
 
 
 def connect(config: pytest.Config) -> Settings:
-    """Return the settings for faults. A cluster that this has to create is deleted when pytest ends.
+    """Connect, and return the settings for faults. A cluster that this function creates is deleted when pytest ends.
 
     Raises:
         pytest.UsageError: An option is invalid, or the cluster is missing, ambiguous, unreachable or busy.
@@ -60,7 +63,10 @@ def connect(config: pytest.Config) -> Settings:
 
 
 def _creator(config: pytest.Config) -> Provider | None:
-    """Return the provider that may create the cluster. It would not create the one of a kubeconfig or a context."""
+    """Return the provider that `--cluster` names if it can create the cluster, and otherwise None.
+
+    No provider creates a cluster if the options also name a kubeconfig or a context.
+    """
     option = get_session(config).option
     if not option("cluster") or option("kubeconfig") or option("context"):
         return None
@@ -69,6 +75,7 @@ def _creator(config: pytest.Config) -> Provider | None:
 
 
 def _create(provider: Provider, config: pytest.Config) -> None:
+    """Create the cluster with `provider`, and register its deletion for the end of the pytest run."""
     assert provider.provision is not None
     write = terminal.line_writer(config)
     lifetime = ExitStack()

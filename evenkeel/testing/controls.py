@@ -1,4 +1,8 @@
-"""What differs for a control: it collects findings instead of failing at once, and its faults are audited."""
+"""Runs faults for controls, which are the tests with the decorator `control`.
+
+Unlike other tests, a control collects findings instead of failing at once, and the cluster is audited before and after
+each of its faults.
+"""
 
 from __future__ import annotations
 
@@ -20,14 +24,15 @@ from evenkeel.testing.running_test import Request
 
 
 def collector(request: Request) -> Expect | None:
-    """Return what collects the findings of the running control, or None in any other test."""
+    """Return the `Expect` that collects the findings of the running control, or None in any other test."""
     return request.getfixturevalue(full_name("expect")) if CONTROL_KEY in request.node.stash else None
 
 
 def run_experiment(request: Request, name: str, target: str, settings: Settings) -> Experiment:
     """Run an experiment between two audits, and keep its result for the reports and for the controls that run last.
 
-    After a signal, the control still gets its verdict, and then the session ends. A crash ends it at once.
+    After SIGINT or SIGTERM, the control still gets its verdict, and then pytest ends. A crash of Evenkeel ends pytest
+    at once.
 
     Raises:
         VerdictUnknown: A signal has ended an earlier experiment.

@@ -1,4 +1,4 @@
-"""The object that `chaos.fault` yields, and how the end of its block reaches the test."""
+"""`FaultBlock`, which `chaos.fault` yields, and the context manager that turns a block's problems into failures."""
 
 from __future__ import annotations
 
@@ -33,25 +33,29 @@ class FaultBlock:
 
     @property
     def pods(self) -> list[str]:
-        """The names of the pods that were chosen. It is empty for a fault on anything else, such as a node."""
+        """The names of the pods that the fault hits. The list is empty if it hits something else, such as a node."""
         victim = self._run.victim
         return list(victim.names) if victim.kind in ("Pod", "Pods") else []
 
     @property
     def nodes(self) -> list[str]:
-        """The names of the nodes that were chosen, or of those that run the chosen pods."""
+        """The names of the nodes that the fault hits, or of the nodes that run the pods that it hits."""
         return list(self._run.victim.nodes)
 
     @property
     def times(self) -> FaultTimes:
-        """When each step happened, as readings of `time.monotonic`."""
+        """The time of each step of the fault, such as `injected` and `proven`, in seconds of `time.monotonic`.
+
+        The time of a step that has not happened is infinity.
+        """
         return self._run.times
 
     @property
     def restarts(self) -> int:
-        """How often containers of the application's pods have restarted since the injection.
+        """The number of container restarts in the application's pods since the injection.
 
-        For a fault on dependencies, that is the first caller. The test fails if the block has no application.
+        For a fault on dependencies, the application is the first caller. The test fails if the block has no
+        application.
         """
         __tracebackhide__ = True
         if not self._run.context.applications:
@@ -64,7 +68,10 @@ class FaultBlock:
 
     @property
     def outcome(self) -> Outcome:
-        """What was measured with `probes=True`. Reading it within the block, or without probes, fails the test."""
+        """The measurements of a fault with `probes=True`, which are available after the block.
+
+        The test fails if it reads this property within the block, or if the fault had no probes.
+        """
         __tracebackhide__ = True
         result = self._block.conclusion().result()
         if not result.targets:
@@ -76,7 +83,8 @@ class FaultBlock:
     def start(self) -> None:
         """Inject a fault that was prepared with `start=False`, and return when it is proven.
 
-        The blast radius is checked again first. The test fails if that refuses the fault, or if it can't be proven.
+        Evenkeel first checks the blast radius again, because the cluster may have changed. The test fails if the fault
+        is now refused, or if it can't be proven.
 
         Raises:
             RuntimeError: The fault was started or stopped before.
@@ -88,10 +96,12 @@ class FaultBlock:
         _inject(self._block)
 
     def wait_for_recovery(self, *, within_s: float | None = None) -> None:
-        """Wait until Kubernetes has done what it can while the fault lasts: replace pods, or finish a rollout or drain.
+        """Wait until Kubernetes has recovered as far as it can while the fault is in place.
 
-        The test fails if that takes longer than `within_s` seconds from the injection; each fault has a default.
-        For a blocked drain, which goes on when the test lets it, they count from this call.
+        Depending on the fault, this means that pods were replaced, or that a rollout or a drain has finished. The test
+        fails if the recovery takes longer than `within_s` seconds from the injection. Each fault has its own default
+        for that limit. For a blocked drain, which continues only when the test unblocks it, the time counts from this
+        call.
 
         Raises:
             RuntimeError: The fault is not in place.
@@ -110,9 +120,10 @@ class FaultBlock:
         run.experiment = replace(run.experiment, observe_s=limits)
         steps = recovery_steps(run.fault.observers, run.observed)
         missing = [step.description for step in steps if step.poller and (step.at or NEVER) > deadline]
-        # Without a step that has a time, nothing shows that the recovery came before this call.
+        # If no required step has a recorded time, the recovery is only known to have happened by now.
         seen = self.times.injection_finished if any(step.poller for step in steps) else run.clock.now()
-        if missing or not run.recovered or (within_s is not None and seen > deadline):
+        is_seen_too_late = within_s is not None and seen > deadline
+        if missing or not run.recovered or is_seen_too_late:
             awaited = "; ".join(missing) or "Kubernetes' reaction, such as a failed probe or a finished rollout"
             pytest.fail(f"no recovery from {self} within {timeout_s:g} s; not seen in time: {awaited}")
 
@@ -132,9 +143,10 @@ def entered(
     recording: AbstractContextManager[None],
     session: pytest.Session,
 ) -> Iterator[FaultBlock]:
-    """Run a test's code within `block`, and fail the test unless the fault was proven and has ended well.
+    """Run a test's code within `block`, and fail the test unless the fault was proven and has ended without problems.
 
-    An exception of that code comes first, and gets the block's own problems as a note. `recording` encloses the block.
+    If the test's code raises an exception, that exception is the failure, and the block's own problems are added to it
+    as a note. The context manager `recording` is entered around the block.
     """
     __tracebackhide__ = True
     block.run.has_test_code = True
@@ -157,8 +169,10 @@ def entered(
     finally:
         progress.report(f"{block.run.experiment.name} has ended")
     if session.exitstatus == pytest.ExitCode.INTERRUPTED:
-        return  # a fixture is being torn down, and an exception would keep pytest from tearing down the others
-    if block.clients.has_limits:  # the test can read the outcome
+        # After Ctrl-C, pytest is tearing down a fixture. An exception would keep it from tearing down the others.
+        return
+    # The test may read `outcome` next, so the check in Prometheus can't wait until the test has ended.
+    if block.clients.has_limits:
         block.verify_recovery()
     if block.run.interrupted:
         raise Interrupted(MESSAGE)
@@ -167,6 +181,7 @@ def entered(
 
 
 def _inject(block: Block) -> None:
+    """Inject the block's fault, and raise `StepError` unless it is proven."""
     block.start()
     if block.run.times.proven == NEVER:
         raise StepError(block, "; ".join(block.run.problems))
@@ -174,10 +189,15 @@ def _inject(block: Block) -> None:
 
 
 def _complete(block: Block, clients: Sequence[Client]) -> None:
-    """Keep the rollback from ending a rollout that has only begun, or an outage that is yet to be measured."""
+    """Wait for whatever must happen before a fault that is still in place is rolled back.
+
+    A lasting fault waits until the clients have made calls. A fault with probes, and a gradual fault such as a rollout,
+    waits for the recovery. An earlier rollback would end the disruption before it was measured.
+    """
     __tracebackhide__ = True
     run = block.run
-    if not run.times.proven < run.times.rollback_started == NEVER:
+    is_in_place = run.times.proven < NEVER and run.times.rollback_started == NEVER
+    if not is_in_place:
         return
     if not run.fault.is_transient:
         await_samples(clients, run.times)
@@ -190,5 +210,6 @@ def _complete(block: Block, clients: Sequence[Client]) -> None:
 
 
 def _problem(block: Block) -> str:
+    """Return why the block does not pass, or an empty string if it passes."""
     result = block.conclusion().result()
     return "" if result.verdict == Verdict.PASS else f"{result.name}: {result.reason}"

@@ -29,9 +29,11 @@ class Reading(NamedTuple):
 
 @dataclass(frozen=True)
 class Figure:
-    """A measured number with its objective in the policy. If it was measured several times, the worst counts.
+    """A measured number, together with its objective in the policy.
 
-    Reading a figure that was not measured ends a control as `unknown`, unless it has findings. Any other test fails.
+    If the number was measured several times, the worst measurement counts. If a control reads a figure that was not
+    measured, the control ends as `unknown`, unless it already has findings. Any other test that reads such a figure
+    fails.
     """
 
     _readings: Sequence[Reading]
@@ -40,7 +42,10 @@ class Figure:
 
     @property
     def within_objective(self) -> bool:
-        """Whether the policy allows it, given the error of the measurement. In a control, a waiver may do so."""
+        """Whether the number meets the policy's objective, taking the error of the measurement into account.
+
+        In a control, this is also True if a waiver accepts the missed objective.
+        """
         __tracebackhide__ = True
         failed = [reading for reading in self._readings if reading.verdict == Verdict.FAIL]
         if not all(is_accepted(self._collector, reading.subject) for reading in failed):
@@ -52,7 +57,7 @@ class Figure:
 
     @property
     def value(self) -> float:
-        """The number, for a stricter limit of your own. Durations are in seconds."""
+        """The measured number, which you can compare with a stricter limit of your own. Durations are in seconds."""
         __tracebackhide__ = True
         values = []
         for reading in self._readings:
@@ -67,7 +72,11 @@ class Figure:
 
 @dataclass(frozen=True)
 class Named(Generic[T]):
-    """A read-only attribute that calls a method of its object with the name of a check or figure in run.json."""
+    """A descriptor that gives a readable attribute name to a probe, check or figure of run.json.
+
+    For example, with `api_reads = Named(probes, "api-read")`, reading `outcome.api_reads` calls
+    `outcome.probes("api-read")`.
+    """
 
     method: Callable[[Any, str], T]
     name: str
@@ -85,7 +94,7 @@ def is_accepted(collector: Expect | None, subject: str) -> bool:
 
 
 def not_measured(collector: Expect | None, subject: str, reason: str = "was not measured") -> NoReturn:
-    """End a control so that it can't pass, or fail any other test."""
+    """Report that `subject` was not measured: fail an ordinary test, or raise `NotMeasuredError` in a control."""
     __tracebackhide__ = True
     if collector is None:
         pytest.fail(f"{subject}: {reason}")

@@ -26,10 +26,13 @@ _SHARED_RESULTS = pytest.StashKey[dict[tuple[str, str, Rates | None], Load]]()
 
 @dataclass(frozen=True)
 class LoadOutcome:
-    """A load test that is over. `load` is its entry of `loads[]` in run.json, and `figures` are those of this test.
+    """The result of a finished load test.
 
-    Every figure with an objective counts, whether or not the test asserts on it. The attributes below stand for the
-    figures whose names in the report and in the policy's `budgets` follow them.
+    `load` is the load test's entry of `loads[]` in run.json, and `figures` are the figures that belong to the current
+    test. Every figure with an objective counts for the verdict, whether or not the test asserts on it.
+
+    Most attributes below are shortcuts for `figure(name)`. The name in parentheses is the figure's name in the report
+    and in the policy's `budgets`.
     """
 
     load: Load = field(repr=False)
@@ -52,7 +55,7 @@ class LoadOutcome:
 
     @property
     def seen_by_prometheus(self) -> bool:
-        """Whether a Prometheus has the readiness of the pods."""
+        """Whether a Prometheus had metrics about the readiness of the pods, so that it could confirm the scaling."""
         return any(figure.name.startswith("prometheus-") and figure.budget is not None for figure in self.figures)
 
     failed_requests = Named(figure, "errors")
@@ -91,7 +94,11 @@ class LoadOutcome:
 
 
 def run(request: Request, name: str, variant: str, rates: Rates | None, settings: Settings) -> LoadOutcome:
-    """Run a load test and record its result. The scenario's own controls share one run, and divide its figures."""
+    """Run a load test, record its result for the reports, and return its outcome.
+
+    If a scenario serves several controls, it runs only once, and each of these controls gets its own figures from that
+    run.
+    """
     __tracebackhide__ = True
     control_id = request.node.stash[CONTROL_KEY].id if CONTROL_KEY in request.node.stash else ""
     is_shared = control_id in catalogue.find_scenario(name).controls
@@ -109,9 +116,11 @@ def run(request: Request, name: str, variant: str, rates: Rates | None, settings
 
 
 def _evaluate(result: Load, figures: list[LoadMetric], expect: Expect) -> None:
+    """Turn the result of a load test and its `figures` into the findings and notes of a control."""
     if result.verdict == Verdict.NOT_APPLICABLE:
         expect.not_applicable(result.reason)
-    if result.verdict == Verdict.UNKNOWN and result.variant == PROBES_VARIANT:  # other services may follow
+    # The control may go on to test other services, so it must not end here.
+    if result.verdict == Verdict.UNKNOWN and result.variant == PROBES_VARIANT:
         expect.uncertain(result.target, result.reason, result.reason_code)
         return
     if result.verdict == Verdict.UNKNOWN:

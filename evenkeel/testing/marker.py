@@ -1,4 +1,7 @@
-"""Reads the marker `under_fault`. This does not import the engine, because it also runs without disruption."""
+"""Reads the marker `under_fault`.
+
+This module does not import the engine, because it is also used in pytest runs without `--allow-disruption`.
+"""
 
 from __future__ import annotations
 
@@ -27,19 +30,21 @@ class Mark(NamedTuple):
 def under_fault(
     name: str, *, app: str | None = None, on: str | PodSelector | None = None, target: str = "", max_outage_s: float = 0
 ) -> Mark:
-    """Run an existing test again and again, as the client of a fault.
+    """Run an existing test repeatedly during a fault, as if the test were a client.
 
-    The test runs once first, and nothing is injected unless it passes. It then runs up to ten times a second until
-    Kubernetes has recovered, the fault is rolled back and the cluster is healthy. The rollback waits until runs pass
-    despite the fault, or have failed for too long. The last run must pass, and one that skips itself has failed. So has
-    one that takes twice as long as the first, plus 2 seconds, plus `max_outage_s`. All runs share the same fixtures.
-    With several markers, including those of its class and its module, the test meets each fault in turn.
+    The test first runs once without the fault, and nothing is injected unless that run passes. The test then runs up to
+    ten times a second until Kubernetes has recovered, the fault is rolled back and the cluster is healthy. The rollback
+    waits until the runs pass despite the fault, or have failed for longer than `max_outage_s`. The last run must pass.
 
-    Without `--allow-disruption`, the test runs once.
+    A run counts as failed if the test skips itself. It also counts as failed if it takes longer than twice the duration
+    of the first run, plus 2 seconds, plus `max_outage_s`. All runs share the same fixtures.
+
+    If the test has several markers, including those of its class and its module, the faults run one after another.
+    Without `--allow-disruption`, the test runs once, without a fault.
 
     Args:
-        name: The fault. It, `app`, `on` and `target` are as for `Chaos.fault`.
-        max_outage_s: For how many seconds runs may keep failing. By default, none may fail.
+        name: The name of the fault. This argument, `app`, `on` and `target` are the same as for `Chaos.fault`.
+        max_outage_s: The time in seconds for which runs may keep failing. By default, no run may fail.
     """
     if not 0 <= max_outage_s < math.inf:
         raise ValueError(f"max_outage_s={max_outage_s} is not a limit: give a finite number of seconds, at least 0")
@@ -55,7 +60,11 @@ def marks_of(item: pytest.Item) -> list[Mark]:
 
 
 def require_repeatable(item: pytest.Item) -> pytest.Function:
-    """Return the test, or fail it if it reports its failures in another way than by raising them."""
+    """Return `item` as a test function that can be repeated, or fail the test.
+
+    A test can be repeated only if it reports a failure by raising an exception. Controls, subtests and
+    `unittest.TestCase` report failures in other ways.
+    """
     if not isinstance(item, pytest.Function):
         kind = f"a {type(item).__name__}"
     elif isinstance(item.instance, unittest.TestCase):

@@ -1,4 +1,4 @@
-"""What Evenkeel's own probes and checks have measured during a fault."""
+"""The objects through which a test reads what Evenkeel's own probes and checks have measured during a fault."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ from evenkeel.testing.figure import Figure, Named, Reading, is_accepted, not_mea
 
 @dataclass(frozen=True)
 class RequestStats:
-    """What one named request of the locustfile experienced. Durations are in seconds."""
+    """The statistics of one named request of the locustfile during a fault. Durations are in seconds."""
 
     name: str
     requests: int
-    """How many were sent between the injection and the end of the rollback, or the last failure if that is later."""
+    """The number of requests from the injection to the end of the rollback, or to the last failure if that is later."""
     failed: int
     max_outage_s: float
-    """An upper bound of its longest outage. It includes times in which no such request was sent."""
+    """An upper bound of the request's longest outage. It includes periods in which no such request was sent."""
     p50_s: float
-    """The median latency of its successes between the injection and the end of the rollback."""
+    """The median latency of the successful requests between the injection and the end of the rollback."""
     p99_s: float
 
 
 @dataclass(frozen=True)
 class Probes:
-    """What Evenkeel's probes of one kind experienced, from all places and on all connections."""
+    """The results of Evenkeel's probes of one kind, combined over all places and connections that sent them."""
 
     _experiment: Experiment = field(repr=False)
     _collector: Expect | None = field(repr=False)
@@ -43,7 +43,11 @@ class Probes:
 
     @property
     def outage(self) -> Figure:
-        """An upper bound of the longest outage. Any is allowed if it is intended, or the tier need not survive."""
+        """An upper bound of the longest outage, in seconds.
+
+        An outage of any length is within the objective if the fault is meant to cause it, or if the application's tier
+        does not have to survive the fault.
+        """
         readings = []
         for target in self._targets:
             verdict = Verdict.PASS if target.budget_s is None else target.verdict
@@ -53,7 +57,7 @@ class Probes:
 
     @property
     def failed(self) -> int:
-        """The number of failed requests, apart from those of an outage that has no limit or is waived."""
+        """The number of failed requests. Failures are not counted if their outage has no limit or is waived."""
         __tracebackhide__ = True
         result = self._experiment
         failed = sum(
@@ -72,7 +76,7 @@ class Probes:
         return self._figure(suffix).within_objective
 
     time_to_return = Named(_figure, "return")
-    """From the rollback of a fault that stops these requests until they succeed again."""
+    """For a fault that stops these requests, the time from its rollback until they succeed again."""
     all_refused = Named(_passed, "refused")
     rarely_failed = Named(_passed, "failed-percent")
     stayed_fast = Named(_passed, "p99")
@@ -81,10 +85,13 @@ class Probes:
 
 @dataclass(frozen=True)
 class Outcome:
-    """The measurements of a fault that is over. `experiment` is its entry of `experiments[]` in run.json.
+    """The measurements of a finished fault. `experiment` is the fault's entry of `experiments[]` in run.json.
 
-    Every objective and check counts, whether or not the test asserts on it. What a test reads must have been measured,
-    as for a `Figure`. The attributes below stand for the probes and checks whose names in the report follow them.
+    Every objective and check counts for the verdict, whether or not the test asserts on it. Reading something that was
+    not measured has the same effect as for a `Figure`.
+
+    Most attributes below are shortcuts for `probes(name)`, `duration(name)` or `passed(name)`. The name in parentheses
+    is the name of the probe or check in the report.
     """
 
     experiment: Experiment = field(repr=False)
@@ -106,7 +113,10 @@ class Outcome:
         return Probes(result, self._collector, targets)
 
     def duration(self, check: str) -> Figure:
-        """Return the seconds that a step of the recovery took. A step without a time limit must only happen."""
+        """Return the time in seconds that a step of the recovery took. `check` is the step's name in the report.
+
+        A step without a time limit is within its objective if it happened at all.
+        """
         return _of_checks(self.experiment, self._collector, [check])
 
     def passed(self, check: str) -> bool:
@@ -115,7 +125,10 @@ class Outcome:
 
     @property
     def seen_by_prometheus(self) -> bool:
-        """Whether a Prometheus has the metrics for `recovered_in_prometheus`. If not, a control's report says so."""
+        """Whether a Prometheus had the metrics that `recovered_in_prometheus` needs.
+
+        If it did not, reading this property in a control adds a note to the report.
+        """
         is_seen = any(check.name == RECOVERY_CHECK and check.affects_verdict for check in self.experiment.checks)
         if not is_seen and self._collector is not None:
             self._collector.note("no Prometheus confirmed the recovery")
@@ -183,6 +196,7 @@ def _require_verdict(result: Experiment, collector: Expect | None) -> None:
 
 
 def _of_checks(result: Experiment, collector: Expect | None, names: list[str]) -> Figure:
+    """Return one figure that combines the checks with these names. At least one of them must have been measured."""
     _require_verdict(result, collector)
     readings = [
         Reading(check_subject(result, check.name), check.verdict, check.message, check.seconds)

@@ -1,4 +1,8 @@
-"""The fixture `chaos` and its hooks. Without `--allow-disruption` or `--run-dir`, they do not import the engine."""
+"""The pytest plugin that provides the fixture `chaos` and the marker `under_fault`.
+
+The hooks import the engine only if pytest gets `--allow-disruption` or `--run-dir`. That is why many imports are inside
+functions.
+"""
 
 from __future__ import annotations
 
@@ -60,17 +64,20 @@ def chaos_of(config: pytest.Config, settings: Settings) -> Chaos:
 
 
 def _connect_addresses(config: pytest.Config) -> None:
+    """Start the relay for the policy's `addresses`, if they were exported and the fixture `chaos` is set up."""
     __tracebackhide__ = True
     if config.stash.get(early_addresses.EXPORTED_KEY, False) and _CHAOS_KEY in config.stash:
         config.stash[_CHAOS_KEY]._connect_policy()
 
 
 def _how_to_permit(config: pytest.Config) -> str:
+    """Return the advice on which options permit disruption."""
     permission, context = (pytest_options.usable_flag(config, name) for name in ("allow_disruption", "context"))
     return f"permit that with {permission} {context}=NAME"
 
 
 def _refuse_gevent() -> None:
+    """Fail the test if gevent has patched `threading`, as importing Locust does. Faults need real threads."""
     monkey = sys.modules.get("gevent.monkey")
     if monkey is not None and monkey.is_module_patched("threading"):
         pytest.fail(
@@ -154,11 +161,15 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
 
 
 def _may_use_addresses(item: pytest.Item) -> bool:
+    """Return whether the test may use the policy's `addresses`. Controls never use them."""
     return item.config.stash.get(early_addresses.EXPORTED_KEY, False) and not item.get_closest_marker("control")
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Request `chaos` for a test that needs it without naming it. pytest's own hook sets the fixtures up next."""
+    """Add the fixture `chaos` to a test that has the marker `under_fault` or may use the policy's `addresses`.
+
+    pytest's own implementation of this hook runs afterwards, and sets the fixtures up.
+    """
     if _may_use_addresses(item) and isinstance(item, pytest.Function):
         from evenkeel.testing import cluster_setup
 
@@ -184,7 +195,8 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
         return (yield)
     from evenkeel.testing import under_fault
 
-    test = item.runtest  # not the function: the plugins for async tests take part in this call
+    # Repeat `runtest` instead of the test function, because plugins for async tests take part in that call.
+    test = item.runtest
 
     def run_under_faults() -> None:
         __tracebackhide__ = True
@@ -200,7 +212,10 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
-    """Say if the relay may have failed a test. Only the calls of a client can be set aside, not the test's own."""
+    """Add a note to a failure if the relay to the Services was slow or interrupted during the test.
+
+    Evenkeel can disregard a client's calls during such a gap, but not the requests that the test sends itself.
+    """
     if call.excinfo is None or _CHAOS_KEY not in item.config.stash:
         return
     from evenkeel.chaos.clients.addresses.process import forwarder
@@ -219,6 +234,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
 
 
 def _add_faults_to_allure(config: pytest.Config) -> None:
+    """Make the faults appear in Allure's results, in a run that writes no report of its own."""
     from evenkeel.report import origin
     from evenkeel.report.allure_plugin import AllureResults
     from evenkeel.report.recorder import Recorder

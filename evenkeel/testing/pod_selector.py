@@ -1,4 +1,7 @@
-"""Victims by label. This does not import the engine, because markers use it also without disruption."""
+"""Selectors with which a test chooses the pods of a fault by label.
+
+This module does not import the engine, because markers use it in pytest runs without `--allow-disruption` too.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +10,10 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True)
 class PodSelector:
-    """A value for `on`, from `one_pod` or `all_pods`. Each fault that gets it looks for its pods anew."""
+    """A value for the argument `on`, as returned by `one_pod` or `all_pods`.
+
+    The selector holds no pods. Each fault that gets it looks up the matching pods again.
+    """
 
     labels: str
     namespace: str | None
@@ -19,15 +25,17 @@ class PodSelector:
 
 
 def one_pod(labels: str, *, namespace: str | None = None) -> PodSelector:
-    """Select the first Ready pod with these labels, by name, that no enclosing fault has hit.
+    """Select one Ready pod with these labels: the first by name that no enclosing fault has hit.
 
-    It may belong to any controller, including a custom resource. If the fault has an `app`, only its pods count.
-    A pod that may never come back is not chosen: one without a controller, or whose `restartPolicy` is not `Always`.
-    The test fails if no pod is left, or if the chosen one has lost the labels when the fault starts.
+    The pod may belong to any controller, including a custom resource. If the fault has an `app`, only the pods of that
+    application count. Evenkeel does not choose a pod that may never come back, which is a pod without a controller or
+    with a `restartPolicy` other than `Always`.
+
+    The test fails if no pod qualifies, or if the chosen pod no longer has the labels when the fault starts.
 
     Args:
         labels: A label selector as for `kubectl -l`, such as "app=db,role=primary".
-        namespace: The only namespace that is searched. The default is that of a named pod in `Chaos.fault`.
+        namespace: The namespace to search. The default is the same as for a named pod in `Chaos.fault`.
 
     Raises:
         ValueError: `labels` is empty.
@@ -38,8 +46,11 @@ def one_pod(labels: str, *, namespace: str | None = None) -> PodSelector:
 def all_pods(labels: str, *, namespace: str | None = None) -> PodSelector:
     """Select all pods with these labels, for `pod-kill` or `container-kill`. The arguments are those of `one_pod`.
 
-    They are hit at once, and may have several owners, each of which must recover. Finished and terminating pods don't
-    count. The test fails before anything is hit if no pod matches, or if one is not Ready or may never come back.
-    Hitting all pods of a workload needs `--accept-outage`, and hitting some of them must fit its disruption budget.
+    The fault hits the pods at the same time. They may belong to several workloads, each of which must recover. Finished
+    and terminating pods are ignored. The test fails before anything is hit if no pod matches, or if a matching pod is
+    not Ready or may never come back.
+
+    Hitting all pods of a workload needs `--accept-outage`. Hitting only some of them must fit the workload's disruption
+    budget.
     """
     return PodSelector(labels, namespace, takes_all=True)

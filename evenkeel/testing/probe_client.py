@@ -49,7 +49,8 @@ class ProbeClient(Client):
             raise pytest.fail.Exception(f"probe: {error}", pytrace=False) from None
 
         def first_ends() -> list[float]:
-            counted = ([call for call in each.history.calls if call.ok or disturbed] for each in sender.series())
+            """Return for each request when its first call that counts has ended, or `NEVER` if none has yet."""
+            counted = ([call for call in request.history.calls if call.ok or disturbed] for request in sender.series())
             return [calls[0].end if calls else NEVER for calls in counted]
 
         if not wait_until(lambda: max(first_ends()) < NEVER, self._patience_s):
@@ -58,6 +59,7 @@ class ProbeClient(Client):
         return sender.started if disturbed else nextafter(max(first_ends()), NEVER)
 
     def _start_sending(self, warm_up_s: float) -> Sender:
+        """Start a probe pod that sends the requests, if possible on a node without pods of the Service."""
         preparation.require_permission(self._settings)
         cluster, profile = self._settings.open_cluster(), self._settings.load_profile()
         rest = Rest.for_cluster(cluster)
@@ -75,17 +77,18 @@ class ProbeClient(Client):
     def _recorded(self) -> CallHistory:
         series = self._sender.series() if self._sender else []
         self._sent = [Sent(request.target, request.history.calls) for request in series]
-        histories = [each.history for each in series]
-        calls = (call for each in series for call in until_timeout(each.history.calls, each.target))
+        histories = [request.history for request in series]
+        calls = (call for request in series for call in until_timeout(request.history.calls, request.target))
         return CallHistory(
             calls=sorted(calls, key=lambda call: call.start),
             start=self._started,
-            end=min((each.end for each in histories), default=time.monotonic()),
-            in_flight=[start for each in histories for start in each.in_flight],
-            stalls=[stall for each in histories for stall in each.stalls],
+            end=min((history.end for history in histories), default=time.monotonic()),
+            in_flight=[start for history in histories for start in history.in_flight],
+            stalls=[stall for history in histories for stall in history.stalls],
         )
 
     def _service_result(self) -> ServiceResult:
+        """Return whether the requests so far have tested the Service, as an entry for the report."""
         accepted = self._settings.load_profile().accepts_untested(self._service)
         return replace(served.judge(self._service, self._sent), accepted=accepted)
 

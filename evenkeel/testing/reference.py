@@ -39,10 +39,16 @@ def markdown() -> str:
 
 
 def _definition(value: Any) -> Any:
+    """Return the syntax tree of the `def` or `class` statement that defines `value`."""
     return ast.parse(textwrap.dedent(inspect.getsource(value))).body[0]
 
 
 def _class(title: str, cls: type) -> Iterator[str]:
+    """Yield the Markdown paragraphs for a class: its docstring, a list of its attributes, and its public methods.
+
+    The members of internal base classes are included. A public base class is only mentioned, because it has its own
+    section.
+    """
     yield _prose(inspect.getdoc(cls) or "")
     body: list[ast.stmt] = []
     for base in cls.__mro__:
@@ -75,16 +81,17 @@ def _attribute(name: str, annotation: ast.expr, text: str) -> str:
 
 
 def _function(node: ast.FunctionDef) -> Iterator[str]:
+    """Yield a function's signature as a code block, and then its docstring as Markdown."""
     parameters = re.sub(r"^self(, )?", "", ast.unparse(node.args)).replace("=", " = ")
     returns = f" -> {ast.unparse(node.returns)}" if node.returns else ""
     if len(node.name + parameters + returns) > _MAX_SIGNATURE_LENGTH:
-        parameters = "".join(f"\n    {each}," for each in re.split(r", (?=\*|\w+:)", parameters)) + "\n"
+        parameters = "".join(f"\n    {parameter}," for parameter in re.split(r", (?=\*|\w+:)", parameters)) + "\n"
     yield f"```python\n{node.name}({parameters}){returns}\n```"
     yield _prose(ast.get_docstring(node) or "")
 
 
 def _prose(docstring: str) -> str:
-    """Return a docstring as Markdown, in which its arguments and errors are lists."""
+    """Return a docstring as Markdown, with its sections `Args` and `Raises` turned into lists."""
 
     def as_list(section: re.Match[str]) -> str:
         entries = re.sub(r"^([\w.*]+):", r"- `\1`:", textwrap.dedent(section[2]), flags=re.MULTILINE)

@@ -1,4 +1,4 @@
-"""The hooks that join the blocks of a `Chaos` to the outcomes and reports of the tests."""
+"""The pytest hooks that connect the blocks of a `Chaos` with the outcomes and reports of the tests."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class Reporting:
         self._test_started = time.monotonic()
 
     def pytest_runtest_logstart(self) -> None:
-        """Forget what no later test can assert on."""
+        """Drop the records of finished blocks and clients that no later test can assert on."""
         self._test_started = time.monotonic()
         self._records[:] = [record for record in self._records if record.fixture or record.closed is None]
         if not self._records:
@@ -64,7 +64,11 @@ class Reporting:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_call(self) -> Generator[None, object, object]:
-        """Fail a test that would pass with a block that it never entered, or whose fault a fixture has lost."""
+        """Run a test, and fail it if a block was never entered or a block that is still open has a problem.
+
+        A block is still open if a fixture holds it. Its fault may have ended early, or a stop condition may have
+        triggered.
+        """
         __tracebackhide__ = True
         with self._running(), self._verifying():
             result = yield
@@ -86,7 +90,10 @@ class Reporting:
 
     @contextmanager
     def _verifying(self) -> Iterator[None]:
-        """Let Prometheus verify the blocks that have closed. A test that fails anyway leaves that to its teardown."""
+        """After the enclosed code, check in Prometheus that the cluster has recovered from record closed block.
+
+        If the enclosed code raises an exception, the check is skipped here and happens in the test's teardown.
+        """
         __tracebackhide__ = True
         yield
         problems = []
@@ -99,7 +106,11 @@ class Reporting:
 
     @contextmanager
     def _running(self) -> Iterator[None]:
-        """Show progress. A stop condition of a fixture's block fails the test, instead of ending pytest as Ctrl-C."""
+        """Show progress on the terminal while the enclosed code runs, and turn `Stopped` into a test failure.
+
+        A stop condition of a fixture's block raises `Stopped` in the test's code. Otherwise pytest would treat that
+        like Ctrl-C and end the run.
+        """
         try:
             with progress.reporting_to(self._write):
                 yield
@@ -110,9 +121,9 @@ class Reporting:
     def pytest_runtest_makereport(
         self, item: pytest.Item, call: pytest.CallInfo[None]
     ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-        """Give the test's outcome to its blocks, and their timeline to its failure."""
+        """Record the test's outcome in the blocks that it relied on, and add their timeline to a failure's report."""
         fixtures = getattr(item, "fixturenames", ())
-        records = [each for each in self._records if each.closed is None or each.fixture in ("", *fixtures)]
+        records = [record for record in self._records if record.closed is None or record.fixture in ("", *fixtures)]
         if call.excinfo is not None and "chaos" in fixtures and not item.config.getoption("fulltrace", default=False):
             call.excinfo = _without_our_frames(call.excinfo, item.path)
         report = yield
@@ -132,6 +143,7 @@ class Reporting:
         return report
 
     def _explain(self, report: pytest.TestReport, records: list[BlockRecord]) -> None:
+        """Add the timeline of the faults and calls to the report of a failure, and the pod logs if they are wanted."""
         runs = [record.run for record in records]
         since = min([self._test_started, *(run.times.started for run in runs)])
         calls = [call for client in self._clients for call in recorded_calls(client) if call.end >= since]
@@ -150,6 +162,7 @@ def _stopped_by(condition: str) -> str:
 
 
 def _outcome(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.TestReport) -> Decision:
+    """Translate pytest's report on a test into a verdict and a reason."""
     name = redact.text(item.name)
     if report.passed:
         return Decision(Verdict.PASS, f"{name} passed")
@@ -162,7 +175,10 @@ def _outcome(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.Test
 def _without_our_frames(
     failure: pytest.ExceptionInfo[BaseException], file: Path
 ) -> pytest.ExceptionInfo[BaseException]:
-    """Leave only the author's frames, unless Evenkeel has crashed. Ours would also show settings, with credentials."""
+    """Return the failure without Evenkeel's frames in its traceback and its causes, unless Evenkeel has crashed.
+
+    Those frames don't help the test's author, and pytest would print their arguments, which may contain credentials.
+    """
     if isinstance(failure.value, InternalError):
         return failure
     error: BaseException | None = failure.value.with_traceback(_filtered(failure.tb, file))
@@ -179,6 +195,7 @@ def _without_our_frames(
 
 
 def _filtered(traceback: TracebackType | None, file: Path) -> TracebackType | None:
+    """Return a copy of the traceback without the frames of `_HIDDEN_PACKAGES`. Frames of the test's `file` stay."""
     kept = []
     while traceback is not None:
         frame = traceback.tb_frame

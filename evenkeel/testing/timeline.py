@@ -34,13 +34,18 @@ def describe(runs: Sequence[ExperimentRun], calls: Sequence[Call]) -> str:
     """Return the timeline, in seconds since the first injection or else the first call. It may be empty."""
     injected = [run for run in runs if run.times.injected < NEVER]
     zero = min([run.times.injected for run in injected] or [call.start for call in calls], default=0.0)
-    steps = [line for run in reversed(injected) for line in _steps(run)]  # a test ends with the fault that fails it
+    # The latest fault comes first, because it is the one that failed the test.
+    steps = [line for run in reversed(injected) for line in _steps(run)]
     changes = cluster_lines(change for run in injected for change in run.observer.changes)
     return render([steps, client_lines(calls), changes], zero)
 
 
 def render(sources: Sequence[Sequence[Line]], zero: float) -> str:
-    """Return at most `MAX_LINES` lines. The sources share them equally, and each has its most important lines first."""
+    """Return the timeline as at most `MAX_LINES` lines, sorted by time, with times relative to `zero`.
+
+    Each source must list its most important lines first. If there are too many lines, they are taken from the sources
+    in turn.
+    """
     lines = [line for line in chain.from_iterable(zip_longest(*sources)) if line is not None]
     shown = lines if len(lines) <= MAX_LINES else lines[: MAX_LINES - 1]
     texts = [
@@ -73,7 +78,11 @@ def client_lines(calls: Iterable[Call]) -> list[Line]:
 
 
 def cluster_lines(changes: Iterable[Change]) -> list[Line]:
-    """Return a line for each group of pods or nodes that changed together: the first, the last, and so on inwards."""
+    """Return a line for each group of pods or nodes that changed in the same way at about the same time.
+
+    The order is first, last, second, second to last and so on, so that `render` keeps the beginning and the end if it
+    has to drop lines.
+    """
     groups: list[tuple[Line, list[str]]] = []
     latest: dict[tuple[str, str], tuple[Line, list[str]]] = {}
     for change in sorted(changes, key=lambda change: change.at):
@@ -92,6 +101,7 @@ def cluster_lines(changes: Iterable[Change]) -> list[Line]:
 
 
 def _steps(run: ExperimentRun) -> list[Line]:
+    """Return a line for each step of the fault that has happened, the most important first."""
     name, times, victim = run.experiment.name, run.times, run.victim
     over = times.effects_ended if times.effects_ended < NEVER else times.healthy
     steps = [

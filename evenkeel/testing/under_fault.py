@@ -1,4 +1,8 @@
-"""Runs an existing test again and again in the main thread, while another thread takes a fault through its steps."""
+"""Implements the marker `under_fault`.
+
+The main thread runs the test repeatedly, while another thread injects the fault, waits for the recovery and rolls the
+fault back.
+"""
 
 from __future__ import annotations
 
@@ -27,8 +31,8 @@ from evenkeel.testing.fault_block import FaultBlock
 from evenkeel.testing.marker import Mark
 
 INTERVAL_S = 0.1  # the least time from the start of one run to that of the next
-SLOWDOWN = 2  # of a run, compared with the undisturbed one, that is not yet an outage
-JITTER_S = 2.0  # nor is this: a busy machine, or one packet that is sent again
+SLOWDOWN = 2  # a run may take this many times as long as the undisturbed first run
+JITTER_S = 2.0  # extra time for a run, which allows for a busy machine or a retransmitted packet
 
 
 class _Runs(Client):
@@ -37,12 +41,13 @@ class _Runs(Client):
     def __init__(self, name: str, test: Callable[[], None], max_outage_s: float) -> None:
         super().__init__(name, patience_s=0.0)
         self._test = test
-        self.timeout_s = JITTER_S + max_outage_s  # the first run adds its share
+        self.timeout_s = JITTER_S + max_outage_s  # `_start` adds `SLOWDOWN` times the first run's duration
         self.calls: list[Call] = []
         self.first_failure: BaseException | None = None
         self.latest_start = math.inf
 
     def run_once(self) -> None:
+        """Run the test once and record the run as a call. A run that is skipped or too slow counts as failed."""
         __tracebackhide__ = True
         start = self.latest_start = time.monotonic()
         failure: BaseException | None = None
@@ -55,7 +60,8 @@ class _Runs(Client):
         except (Exception, pytest.fail.Exception) as error:
             failure = error
         duration_s = time.monotonic() - start
-        if failure is None and duration_s > self.timeout_s:  # its retries, or its patience, have hidden an outage
+        # The test passed, but its own retries or long timeouts may have hidden an outage.
+        if failure is None and duration_s > self.timeout_s:
             failure = TimeoutError(f"a run took {duration_s:.1f} s, and may take {self.timeout_s:.1f} s")
         if failure is None:
             self.calls.append(Call(self.name, start, duration_s))
@@ -104,12 +110,17 @@ def run(name: str, test: Callable[[], None], mark: Mark, chaos: Chaos) -> None:
 
 
 def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None:
-    """Return when the cluster is healthy and a later run has passed, or when runs have failed for too long."""
+    """Repeat the test while another thread takes the fault from its injection to its rollback.
+
+    Return when the cluster is healthy and a later run has passed, or when the runs have failed for more than
+    `max_outage_s` seconds.
+    """
     __tracebackhide__ = True
     recovered, may_stop = threading.Event(), threading.Event()
     ended: Future[None] = Future()
 
     def drive() -> None:
+        """Inject the fault, wait for the recovery, and roll back once the main thread allows it or a run hangs."""
         try:
             fault.start()
             try:
@@ -128,7 +139,8 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
     threading.Thread(target=contextvars.copy_context().run, args=[drive], name="under-fault", daemon=True).start()
     try:
         while not ended.done():
-            has_recovered = recovered.is_set()  # so every line of the test meets the fault, however long it takes
+            # Read this before the run, so that one whole run happens under the fault, however long the test takes.
+            has_recovered = recovered.is_set()
             runs.run_once()
             # A rollback must not end an outage that would have outlasted the limit.
             is_failing = outages.is_failing(runs.calls, time.monotonic(), STEADY_S)
@@ -143,6 +155,10 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
 
 
 def _fail(runs: _Runs, mark: Mark, problems: list[str]) -> NoReturn:
+    """Raise the first failure of the runs, with notes on the outage and the block's `problems`.
+
+    If no run failed, fail the test with the `problems` alone.
+    """
     __tracebackhide__ = True
     failure = runs.first_failure
     if failure is None:

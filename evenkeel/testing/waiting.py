@@ -27,12 +27,15 @@ def eventually(condition: Callable[[], T | None], *, within_s: float) -> T: ...
 def eventually(condition: Callable[[], object], *, within_s: float) -> object:
     """Call `condition` until it returns a true value, and return that value.
 
-    An exception, an HTTP response with a status of 400 or more, and a process that has failed all mean "not yet". After
-    `within_s` seconds the test fails with the last value or exception, even if a call has not returned. For that reason
-    the calls are made in another thread, one at a time. An async condition runs on the event loop of the clients.
+    The condition is also retried if it raises an exception, returns an HTTP response with a status of 400 or more, or
+    returns a failed process. After `within_s` seconds, the test fails and shows the last value or exception.
+
+    The calls run one at a time in another thread, so that the timeout also applies to a call that hangs. An async
+    condition runs on the same event loop as the async clients.
 
     Raises:
-        TypeError: `condition` is not a function, or returns what is always true, such as a generator or a function.
+        TypeError: `condition` is not a function, or returns an object that is always true, such as a generator or a
+            function.
         ValueError: `within_s` is not a positive, finite number.
     """
     __tracebackhide__ = True
@@ -57,14 +60,17 @@ def consistently(condition: Callable[[], Awaitable[T | None]], *, for_s: float, 
 @overload
 def consistently(condition: Callable[[], T | None], *, for_s: float, timeout_s: float = 5) -> T: ...
 def consistently(condition: Callable[[], object], *, for_s: float, timeout_s: float = 5) -> object:
-    """Call `condition` again and again for `for_s` seconds, and return its last value if every one was true.
+    """Call `condition` repeatedly for `for_s` seconds, and return its last value if all values were true.
 
-    The test fails at the first result that `eventually` takes for "not yet", including None, and if a call has not
-    returned after `timeout_s` seconds. The period begins when the first call has returned, and the last call starts
-    after its end. There are up to 0.25 seconds between calls, so a shorter lapse can be missed.
+    The test fails at the first result that `eventually` would retry, including None. It also fails if a call has not
+    returned after `timeout_s` seconds.
+
+    The period begins when the first call has returned, and the last call starts after the period has ended. Up to 0.25
+    seconds pass between calls, so a shorter lapse can be missed.
 
     Raises:
-        TypeError: `condition` is not a function, or returns what is always true, such as a generator or a function.
+        TypeError: `condition` is not a function, or returns an object that is always true, such as a generator or a
+            function.
         ValueError: `for_s` or `timeout_s` is not a positive, finite number.
     """
     __tracebackhide__ = True
@@ -76,7 +82,8 @@ def consistently(condition: Callable[[], object], *, for_s: float, timeout_s: fl
             held_s = max(0.0, started - true_since)
             attempt = caller.start(condition)
             has_ended = attempt.ends_by(started + timeout_s)
-            if failure := _failure(condition, attempt) if has_ended else f"did not return within {timeout_s:g} s":
+            failure = _failure(condition, attempt) if has_ended else f"did not return within {timeout_s:g} s"
+            if failure:
                 pytest.fail(
                     f"{name_of(condition)} did not stay true for {for_s:g} s: after {held_s:.1f} s it {failure}"
                 )

@@ -12,13 +12,13 @@ T = TypeVar("T")
 
 
 class WithCheck:
-    """The blocks that no `with` statement has entered yet."""
+    """Tracks the blocks that a test has created but not yet entered with a `with` statement."""
 
     def __init__(self) -> None:
         self._pending: list[str] = []
 
     def expect(self, name: str, block: AbstractContextManager[T]) -> AbstractContextManager[T]:
-        """Return a block that does the same, and is pending until it is entered."""
+        """Wrap `block` so that it counts as pending, under `name`, until a `with` statement enters it."""
         pending = self._pending
         pending.append(name)
 
