@@ -29,17 +29,23 @@ from evenkeel.sources.model import Document, Manifest
 
 POLL_S = 2.0
 STEADY_S = 10.0
-"""How long all must stay ready. A container without a probe is Ready until it crashes, and operators add workloads."""
+"""The seconds for which all workloads must stay ready.
+
+A container without a readiness probe is Ready until it crashes, and operators create further workloads.
+"""
 TIMEOUT_S = 1800.0
 API_TIMEOUT_S = 60.0
-"""How long reads may fail. Pulling and starting many images can stall etcd, which shares their disk."""
+"""The seconds for which API reads may fail. Pulling and starting many images can stall etcd, which shares the disk."""
 _MISSING_DEFINITION = re.compile(r'no matches for kind "(\w+)" in version "([\w./-]+)"')
 _NO_ERROR = re.compile(r"Warning:|ensure CRDs|[WI]\d{4} |\s*$")
 
 
 @dataclass
 class Installer:
-    """Installs into `cluster`, whose nodes have the `local_images`. `announce` gets each certain obstacle."""
+    """Installs an environment into `cluster`, whose nodes already have the `local_images`.
+
+    `announce` is called with each obstacle as soon as it is certain, so that the user need not wait for the end.
+    """
 
     installation: Installation
     cluster: Cluster
@@ -51,7 +57,7 @@ class Installer:
         self._watch = startup.Watch(self.announce)
 
     def install(self) -> list[Obstacle]:
-        """Install all that can be installed, wait for it, and return what has not started.
+        """Install everything that can be installed, wait for it to start, and return the obstacles that remain.
 
         Raises:
             ClusterError: The cluster does not respond.
@@ -63,6 +69,10 @@ class Installer:
         return [*self._watch.obstacles(), *obstacles]
 
     def _start(self, steps: Sequence[Step]) -> list[Obstacle]:
+        """Install the steps in order, and return their obstacles.
+
+        This waits for the workloads after the last step, and after each step that adds an admission webhook.
+        """
         obstacles = []
         for step in steps:
             progress.report(f"installing {step.name}")
@@ -74,19 +84,25 @@ class Installer:
         return obstacles
 
     def _install(self, step: Step) -> Iterator[Obstacle]:
+        """Install one step with Helm or kubectl, and yield its obstacles."""
         yield from (Obstacle(gap.name, Cause.NOT_RENDERED, gap.reason) for gap in step.gaps)
         for metadata in _namespaces_to_create(step):
-            with suppress(RestError):  # it exists, or else its objects are rejected
+            # The namespace may exist already. After any other error, the step's objects are rejected and reported.
+            with suppress(RestError):
                 self._rest.post("/api/v1/namespaces", {"metadata": metadata})
         yield from self._apply(step) if step.release is None else self._install_release(step, step.release)
 
     def _apply(self, step: Step) -> Iterator[Obstacle]:
-        definitions = [each for each in step.documents if each.kind == "CustomResourceDefinition"]
-        others = [each for each in step.documents if each.kind != "CustomResourceDefinition"]
+        """Apply the step's CRDs and then its other objects with kubectl, and yield the rejections.
+
+        If the step has a webhook, rejected objects are applied again once the webhook's pods run.
+        """
+        definitions = [document for document in step.documents if document.kind == "CustomResourceDefinition"]
+        others = [document for document in step.documents if document.kind != "CustomResourceDefinition"]
         # A definition is often too large for the annotation of a client-side apply.
         yield from self._kubectl(step, definitions, "apply", "--server-side", "--force-conflicts")
         yield from self._kubectl(step, definitions, "wait", "--for=condition=Established")
-        others.sort(key=lambda each: each.kind != "Namespace")
+        others.sort(key=lambda document: document.kind != "Namespace")
         rejected = list(self._kubectl(step, others, "apply"))
         if rejected and step.has_webhook:
             self._wait()
@@ -94,15 +110,19 @@ class Installer:
         yield from rejected
 
     def _kubectl(self, step: Step, documents: Sequence[Document], *arguments: str) -> Iterator[Obstacle]:
+        """Run kubectl with the `documents` as its input, and yield an obstacle for each error."""
         if not documents:
             return
-        stream = b"\n".join(sandbox.encode(self._with_local_images(each.content)) for each in documents)
+        stream = b"\n".join(sandbox.encode(self._with_local_images(document.content)) for document in documents)
         result = kubectl(self.cluster, *arguments, "--filename=-", stdin=stream.decode())
         if result.returncode:
             yield from rejections(step, result.stderr)
 
     def _with_local_images(self, manifest: Manifest) -> Manifest:
-        """The kubelet would otherwise pull `latest` from its registry, and never run the image that was just built."""
+        """Return a copy of `manifest` in which local images have the pull policy `IfNotPresent`.
+
+        The kubelet would otherwise pull `latest` from its registry, and never run the image that was just built.
+        """
         manifest = copy.deepcopy(manifest)
         for container in pod_containers(manifest):
             if container["image"] in self.local_images:
@@ -110,7 +130,10 @@ class Installer:
         return manifest
 
     def _install_release(self, step: Step, release: helm.Release) -> Iterator[Obstacle]:
-        """Helm waits for hooks, so it is stopped when they can't start."""
+        """Run `helm install`, and yield its obstacles.
+
+        Helm waits for the chart's hooks, so it is killed if a hook can't start.
+        """
         for image in sorted(step.always_pulled.intersection(self.local_images)):
             yield Obstacle(
                 f"image {image}", Cause.PULL_POLICY, "the chart would pull it instead of using the local one"
@@ -119,7 +142,7 @@ class Installer:
         arguments, files = helm.command_line(release, chart)
         command = [str(sandbox.executable("helm")), "install", "--create-namespace", f"--timeout={TIMEOUT_S:.0f}s"]
         command += [f"--kubeconfig={self.cluster.kubeconfig}", f"--kube-context={self.cluster.context or ''}"]
-        hooks = {each.name for each in step.documents if helm.hook_events(each.content)}
+        hooks = {document.name for document in step.documents if helm.hook_events(document.content)}
         with programs.workspace() as directory, (directory / "errors").open("w+", errors="replace") as errors:
             sandbox.write_files(directory, files)
             process = subprocess.Popen(
@@ -145,6 +168,7 @@ class Installer:
                 yield from rejections(step, " ".join(errors.read().split()).rpartition("INSTALLATION FAILED: ")[2])
 
     def _wait(self) -> None:
+        """Wait until the watch has expected nothing more to start for `STEADY_S` seconds, or until the timeout."""
         busy_at = time.monotonic()
         for now in self._observations():
             busy_at = busy_at if self._watch.is_over else now
@@ -160,6 +184,7 @@ class Installer:
             yield now
 
     def _read(self) -> startup.State:
+        """Read the state of the workloads, and retry for `API_TIMEOUT_S` seconds if the API fails."""
         for _ in attempts(API_TIMEOUT_S, POLL_S):
             with suppress(RestError):
                 return startup.read(self._rest)
@@ -167,11 +192,11 @@ class Installer:
 
 
 def admit_clients(rest: Rest, scrapers: Collection[str]) -> list[str]:
-    """Let Evenkeel's clients, and the IP addresses `scrapers`, through all NetworkPolicies. Return the policies' names.
+    """Let Evenkeel's clients and the IP addresses `scrapers` through all NetworkPolicies. Return the policies' names.
 
-    What comes through an API server's proxy, or from a probe pod through a node port, has the address of a node.
-    So has a pod in the host's network, which must not gain access: if the application has one,
-    the workers are not admitted.
+    The nodes' addresses are admitted, because a request has a node's address if it comes through the API server's
+    proxy, or from a probe pod through a node port. A pod in the host's network also has its node's address, and must
+    not gain access. If the application has such a pod, the worker nodes are therefore not admitted.
 
     Raises:
         RestError: A request failed.
@@ -195,8 +220,8 @@ def _namespaces_to_create(step: Step) -> Iterator[Manifest]:
     Helm stores a release in its namespace before it creates any object. If the chart has that Namespace too, Helm takes
     over the existing one only if it is marked as a part of the release.
     """
-    own = {each.name for each in step.documents if each.kind == "Namespace"}
-    yield from ({"name": name} for name in sorted({each.namespace for each in step.documents} - own - {""}))
+    own = {document.name for document in step.documents if document.kind == "Namespace"}
+    yield from ({"name": name} for name in sorted({document.namespace for document in step.documents} - own - {""}))
     if (release := step.release) is not None and release.namespace in own:
         owner = {"meta.helm.sh/release-name": release.name, "meta.helm.sh/release-namespace": release.namespace}
         yield {"name": release.namespace, "labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": owner}
@@ -204,8 +229,8 @@ def _namespaces_to_create(step: Step) -> Iterator[Manifest]:
 
 def rejections(step: Step, errors: str) -> list[Obstacle]:
     """Return at least one obstacle for the error output of Helm or kubectl, without the step's secrets."""
-    secrets = (each.content for each in step.documents if each.kind == "Secret")
-    confidential: list[object] = [[each.get("data"), each.get("stringData")] for each in secrets]
+    secrets = (document.content for document in step.documents if document.kind == "Secret")
+    confidential: list[object] = [[secret.get("data"), secret.get("stringData")] for secret in secrets]
     confidential += [helm.given_values(step.release)] if step.release else []
     found = [
         Obstacle(f"{kind} in {step.name}", Cause.DEFINITION, f"the cluster has no CRD for it ({version})")

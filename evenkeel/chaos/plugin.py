@@ -1,6 +1,6 @@
-"""The pytest hooks and fixtures for what all experiments of a run share.
+"""The pytest hooks and fixtures that set up and clean up what all experiments of a run share.
 
-Every result is attached to the test as `("evenkeel.experiment", {...})`, an entry of `experiments[]` in run.json.
+Every result is attached to its test as `("evenkeel.experiment", {...})`, an entry of `experiments[]` in run.json.
 """
 
 from __future__ import annotations
@@ -74,6 +74,7 @@ def pytest_sessionstart(session: pytest.Session) -> None:
 
 
 def _check_start(config: pytest.Config) -> None:
+    """Raise `pytest.UsageError` if another run is disrupting the cluster, or if `--data` is invalid."""
     if config.getoption("evenkeel_allow_disruption", default=False):
         cluster = get_session(config).input.cluster
         if cluster is not None:  # None after an interrupt while connecting

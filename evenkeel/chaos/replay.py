@@ -39,7 +39,7 @@ AnyHistory = History | FaultHistory | Observation | LoadHistory
 
 
 class _Limits(dict[str, float]):
-    """A fault's entries in `budgets`, which remember those that a check has asked for."""
+    """The limits of one fault in the policy's `budgets`. Each name that a check looks up is added to `asked`."""
 
     def __init__(self, limits: Mapping[str, float], asked: set[str]) -> None:
         super().__init__(limits)
@@ -51,7 +51,11 @@ class _Limits(dict[str, float]):
 
 
 class _NewPolicy:
-    """Another policy than that of the run. Its new and lower limits must apply to something, or they are not met."""
+    """A policy by which a saved run is judged instead of its own.
+
+    This class tracks whether each new or stricter limit has applied to any history. A limit that applies to nothing may
+    have a typo, and must not look as if it had been met.
+    """
 
     def __init__(self, file: Path) -> None:
         self._file = file
@@ -62,7 +66,7 @@ class _NewPolicy:
         self._services: set[str] = set()
 
     def for_history(self, history: AnyHistory) -> Profile:
-        """Return the policy over the built-in profile of the history. Raises `ProfileError`."""
+        """Return this policy, applied to the built-in profile that the history used. Raises `ProfileError`."""
         old = history.policy
         detected = old.extends if old.extends in profiles.built_in_names() else profiles.DEFAULT_PROFILE
         new = profiles.load(policy=self._file, detected=detected)
@@ -75,7 +79,7 @@ class _NewPolicy:
         return replace(new, budgets={fault: _Limits(own, self._asked[fault]) for fault, own in new.budgets.items()})
 
     def doubts(self) -> list[Result]:
-        """Return an `unknown` result if an addition has applied to none of the histories."""
+        """Return an `unknown` result if a new or stricter limit has applied to none of the histories."""
         unused = [f"budgets.{fault}.{name}" for fault, name in self._added_limits if name not in self._asked[fault]]
         unused += [
             f"the tier of {pattern}"
@@ -92,16 +96,19 @@ class _NewPolicy:
 
 
 def _stricter_limits(new: Profile, old: Profile) -> set[tuple[str, str]]:
+    """Return the fault and the name of each limit in `budgets` that `new` adds to `old` or makes lower."""
     entries = ((fault, name, limit) for fault, limits in new.budgets.items() for name, limit in limits.items())
     return {(fault, name) for fault, name, limit in entries if limit < old.budgets.get(fault, {}).get(name, inf)}
 
 
 def _changed_patterns(new: Profile, old: Profile) -> set[str]:
+    """Return the `match` patterns of the tiers that have an objective and differ between the two policies."""
     changed = (tier for name, tier in new.tiers.items() if tier != old.tiers.get(name) and new.tier(name).has_objective)
     return {pattern for tier in changed for pattern in tier.match}
 
 
 def _limited_services(history: AnyHistory) -> Iterator[ServiceNames | None]:
+    """Yield the names of the services in `history` to which the limit of a tier can apply."""
     match history:
         case History() if history.probes.since < NEVER:
             yield from (names for services in history.limits.services.values() for names in services.values())
@@ -113,9 +120,10 @@ def _limited_services(history: AnyHistory) -> Iterator[ServiceNames | None]:
 
 
 def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
-    """Return the run in `directory` with new experiments, load tests and weaknesses, by that policy or else its own.
+    """Judge the run that is saved in `directory` again, by `policy_file` or else by the run's own policy.
 
-    What the histories can't decide is `unknown`. The controls, the matrix and the summary are those that were saved.
+    The result has new experiments, load tests and weaknesses. Anything that the histories can't decide is `unknown`.
+    The controls, the matrix and the summary stay as they were saved.
 
     Raises:
         HistoryError: A history is missing or damaged.
@@ -123,8 +131,10 @@ def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
     """
     policy = None if policy_file is None else _NewPolicy(policy_file)
     results: list[Result] = []
-    findings, plan = Findings(), run.plan
-    shared = {saved.history for saved in run.experiments if saved.name == REMAINDER}  # by an observation's results
+    findings = Findings()
+    plan = run.plan
+    # All results of an observation share one history, which is judged once, when its last result is reached.
+    shared = {saved.history for saved in run.experiments if saved.name == REMAINDER}
     for saved in run.experiments:
         if not saved.history:
             unknown = Result(name=saved.name, fault=saved.fault, verdict=UNKNOWN, reason=_no_history(saved))
@@ -166,15 +176,18 @@ def _opened(saved: Result | Load, directory: Path, policy: _NewPolicy | None) ->
         yield history, history.policy if policy is None else policy.for_history(history)
     except ProfileError:
         raise
-    except (LookupError, ArithmeticError, ValueError, OSError) as error:  # only its types were validated
+    # Loading validates only the types in a history, so its values may still be inconsistent.
+    except (LookupError, ArithmeticError, ValueError, OSError) as error:
         raise HistoryError(f"{path} contradicts itself ({error!r}); use the file as Evenkeel wrote it") from error
 
 
 def _judge_block(saved: Result, history: History, policy: Profile) -> Result:
+    """Return the result of one fault, judged again from its history by `policy`."""
     if re.fullmatch(r"F-\d+", fault := history.experiment.fault) and fault not in all_faults():
         reason = f"this version of Evenkeel lacks the checks of {fault}"
         return Result(name=saved.name, fault=fault, verdict=UNKNOWN, reason=reason)
-    audit = next((check for check in saved.checks if check.name == audits.CHECK_NAME), None)  # it ran around the block
+    # The audits ran before and after the block, so their check is in the saved result and not in the history.
+    audit = next((check for check in saved.checks if check.name == audits.CHECK_NAME), None)
     result = judge(history, policy).with_facts(audit=audit).result()
     return replace(result, services=_accepted(result.services, history.policy, policy)) if saved.test else result
 
@@ -188,13 +201,17 @@ def _judge_load(saved: Load, directory: Path, policy: _NewPolicy | None) -> Load
 
 
 def _accepted(services: Sequence[ServiceResult], old: Profile, new: Profile) -> list[ServiceResult]:
+    """Return the services with `accepted` set according to the new policy's `accept_untested`."""
     if old.accept_untested == new.accept_untested:
         return list(services)
     return [replace(service, accepted=new.accepts_untested(service.name)) for service in services]
 
 
 def _plan_result(saved: PlanResult, findings: Findings) -> PlanResult:
-    """The faults are those of the saved run, so what would need a further one now is not tested."""
+    """Return the result of the saved plan with the new `findings`.
+
+    No new fault can be injected, so a subject that would now need another fault is reported as not tested.
+    """
     further = [Untested(tested.subject, Omission.NOT_MEASURED, "it needs another fault") for tested in saved.tested]
     omissions = {untested.subject: untested for untested in (*further, *saved.untested)}
     pending = [omissions[subject] for subject in findings.pending(omissions) if subject in omissions]

@@ -62,4 +62,6 @@ def explain(target: Target) -> str:
 
 def checked(name: str, holds: bool | None, message: str) -> Check:
     """Return a check that passes if `holds` is True, fails if it is False, and is unknown if it is None."""
-    return Check(name=name, verdict=UNKNOWN if holds is None else PASS if holds else FAIL, message=message)
+    if holds is None:
+        return Check(name=name, verdict=UNKNOWN, message=message)
+    return Check(name=name, verdict=PASS if holds else FAIL, message=message)

@@ -90,7 +90,7 @@ class Reporting:
 
     @contextmanager
     def _verifying(self) -> Iterator[None]:
-        """After the enclosed code, check in Prometheus that the cluster has recovered from record closed block.
+        """After the enclosed code, check in Prometheus that the cluster has recovered from each closed block.
 
         If the enclosed code raises an exception, the check is skipped here and happens in the test's teardown.
         """

@@ -67,7 +67,7 @@ class NamedZone(msgspec.Struct, frozen=True, tag=True):
 
 
 class NamedWorkloads(msgspec.Struct, frozen=True, tag=True):
-    """The first applications of a run, which are in one namespace and are hit at once."""
+    """Several workloads in one namespace that a fault hits at once. They come first among the run's applications."""
 
     syntax: ClassVar[str] = ""  # only a plan names these
     applications: tuple[Application, ...]
@@ -77,7 +77,7 @@ class NamedWorkloads(msgspec.Struct, frozen=True, tag=True):
 
 
 class LabelledPods(NamedWorkloads, frozen=True, tag=True):
-    """All pods of those applications that match a label selector."""
+    """All pods of `applications` that match the label selector `labels`."""
 
     syntax: ClassVar[str] = "all_pods(LABELS)"
     labels: str
@@ -90,7 +90,10 @@ Aim = NamedPod | NamedNode | NamedZone | NamedWorkloads | LabelledPods
 
 
 def pods_with(rest: Rest, namespace: str, labels: str) -> list[Pod]:
-    """Return the pods that match a selector, by name, except Evenkeel's and those that end. Raises `RestError`."""
+    """Return the pods that match a label selector, sorted by name. Raises `RestError`.
+
+    Finished pods, terminating pods and Evenkeel's own pods are left out.
+    """
     pods = rest.items(resource_path("pods", namespace), Pod, {"labelSelector": labels})
     live = (pod for pod in pods if not pod.finished and not pod.metadata.deletion_timestamp)
     theirs = (pod for pod in live if pod.labels.get("app.kubernetes.io/managed-by") != "evenkeel")
@@ -98,7 +101,7 @@ def pods_with(rest: Rest, namespace: str, labels: str) -> list[Pod]:
 
 
 def why_not_selectable(pod: Pod) -> str:
-    """Return why a label must not make `pod` a victim, or an empty string."""
+    """Return why `pod` must not be chosen as a victim by its labels, or an empty string if it may be."""
     if _is_static_or_control_plane(pod):
         return "is a static or control-plane pod"
     if pod.controller is None:
@@ -109,7 +112,10 @@ def why_not_selectable(pod: Pod) -> str:
 
 
 def _is_static_or_control_plane(pod: Pod) -> bool:
-    """Faults on pods do not guard etcd's quorum, and deleting a mirror pod stops no process."""
+    """Return whether `pod` is a static pod or part of the control plane, which faults on pods must not hit.
+
+    Those faults don't protect etcd's quorum, and deleting the mirror pod of a static pod stops no process.
+    """
     in_control_plane = pod.namespace == "kube-system" and pod.labels.get("tier") == "control-plane"
     return in_control_plane or MIRROR_POD_ANNOTATION in pod.annotations
 

@@ -46,14 +46,14 @@ class Application(msgspec.Struct, frozen=True):
     namespace: str
     name: str
     service: str = ""
-    replicas: int = 0  # the pods that it must have, if it is known only by them
+    replicas: int = 0  # the number of pods that it must have; set only if `is_known_by_pods`
 
     def __str__(self) -> str:
         return f"{self.kind} {self.namespace}/{self.name}"
 
     @property
     def argument(self) -> str:
-        """Its workload as a value of `--app`, which `parse` reads."""
+        """The application's workload as a value for `--app`, such as "deployment/shop/web"."""
         return f"{self.kind.lower()}/{self.namespace}/{self.name}"
 
     @property
@@ -63,7 +63,10 @@ class Application(msgspec.Struct, frozen=True):
 
     @property
     def is_known_by_pods(self) -> bool:
-        """Whether it is a pod without a controller, or a controller of an unknown kind, which is never read."""
+        """Whether Evenkeel knows the application only through its pods, and never reads a workload object.
+
+        This is the case for a pod without a controller, and for a controller of a kind that Evenkeel does not know.
+        """
         return self.kind not in _KINDS.values()
 
     def includes(self, pod: Pod) -> bool:
@@ -84,7 +87,11 @@ class Application(msgspec.Struct, frozen=True):
 
 
 def fault_permissions(declared: Iterable[Permission], applications: Sequence[Application]) -> list[Permission]:
-    """Return what a fault needs for these applications. One that patches Deployments also patches their equivalents."""
+    """Adapt the permissions that a fault has `declared` to the namespace and the kinds of these applications.
+
+    Faults declare their permissions for a Deployment. For a StatefulSet, a DaemonSet or a custom resource, they need
+    the corresponding permissions on that kind.
+    """
     if not applications:
         return list(declared)
     first = applications[0]
@@ -92,7 +99,10 @@ def fault_permissions(declared: Iterable[Permission], applications: Sequence[App
     needed = [permission.within(namespace) for permission in declared]
     if first.kind in CONTROLLER_REVISION_KINDS and Permission("delete", "replicasets", "apps", namespace) in needed:
         equivalents = {"deployments": _api_kind(first.kind).plural, "replicasets": "controllerrevisions"}
-        needed = [replace(each, resource=equivalents.get(each.resource, each.resource)) for each in needed]
+        needed = [
+            replace(permission, resource=equivalents.get(permission.resource, permission.resource))
+            for permission in needed
+        ]
         needed += allow("delete", "pods", "", namespace) if first.kind == STATEFUL_SET else ()
     patch = Permission("patch", "deployments", "apps", namespace)
     if first.kind == STATEFUL_SET and patch in needed:
@@ -180,7 +190,10 @@ def owner_of(rest: Rest, pod: Pod) -> Application:
 
 
 def _controller(pod: Pod) -> tuple[str, str]:
-    """Return the KIND.GROUP and name of the pod's controller. Operators reuse kinds such as StatefulSet and Cluster."""
+    """Return the KIND.GROUP and the name of the pod's controller, or "Pod" and the pod's name if it has none.
+
+    The group is included because operators reuse kind names such as StatefulSet and Cluster.
+    """
     owner = pod.controller
     if owner is None:
         return POD, pod.name
@@ -193,7 +206,11 @@ def _running_pods(rest: Rest, app: Application) -> list[Pod]:
 
 
 def _equivalent_of_pods(rest: Rest, app: Application) -> StatefulSet:
-    """Its selector matches every pod, because an operator may change any label. `Application.includes` narrows it."""
+    """Return a synthetic StatefulSet that stands for an application that is known only through its pods.
+
+    Its selector matches every pod, because an operator may change any label. Callers narrow the pods down with
+    `Application.includes`.
+    """
     pods = _running_pods(rest, app)
     template = PodTemplate(metadata=pods[0].metadata, spec=pods[0].spec) if pods else PodTemplate()
     spec = StatefulSetSpec(replicas=max(app.replicas, len(pods)), selector=LabelSelector(), template=template)
@@ -213,13 +230,20 @@ def exists(rest: Rest, app: Application) -> bool:
 
 
 def fixed_selector(service: Service) -> dict[str, str]:
-    """Return the Service's selector without the labels by which operators move traffic, which no template has."""
+    """Return the Service's selector without the labels that operators change to move traffic between pods.
+
+    No pod template has these labels, so the full selector would match no template.
+    """
     moving = {custom.moving_label for custom in CUSTOM_WORKLOADS.values()}
     return {key: value for key, value in (service.spec.selector or {}).items() if key not in moving}
 
 
 def behind_service(rest: Rest, app: Application, pods: Sequence[Pod]) -> list[Pod]:
-    """Return those of the application's `pods` to which the Service that names it leads now. Raises `RestError`."""
+    """Return the application's `pods` that its Service selects now. Raises `RestError`.
+
+    This filters only for a custom resource that was named by its Service. For any other application, all `pods` are
+    returned.
+    """
     if not (app.service and app.is_custom):
         return list(pods)
     selector = rest.get(api_path(Application(SERVICE, app.namespace, app.service)), Service).spec.selector
@@ -240,9 +264,17 @@ def resolve(rest: Rest, app: Application) -> Application:
         *rest.items(resource_path("apps/v1/deployments", app.namespace), Deployment)
     ]
     workloads += rest.items(resource_path("apps/v1/statefulsets", app.namespace), StatefulSet)
-    matching = [w for w in workloads if matches_map(service.spec.selector, w.spec.template.metadata.labels or {})]
-    selected = [Application(type(each).__name__, app.namespace, each.name, app.name) for each in matching]
-    if all(each.spec.replicas == 0 for each in matching):  # a Rollout may take its template from such a Deployment
+    matching = [
+        candidate
+        for candidate in workloads
+        if matches_map(service.spec.selector, candidate.spec.template.metadata.labels or {})
+    ]
+    selected = [
+        Application(type(candidate).__name__, app.namespace, candidate.name, app.name) for candidate in matching
+    ]
+    if all(
+        candidate.spec.replicas == 0 for candidate in matching
+    ):  # a Rollout may take its template from such a Deployment
         selected = _custom_workloads(rest, app, service) or selected
     if len(selected) == 1:
         return selected[0]
@@ -251,7 +283,10 @@ def resolve(rest: Rest, app: Application) -> Application:
 
 
 def _custom_workloads(rest: Rest, app: Application, service: Service) -> list[Application]:
-    """Return the custom resources that own the Service's pods. Their own API is not read, so it need not exist."""
+    """Return the custom resources that own the Service's pods.
+
+    The owners are found from the pods alone, so this works even if the API of a custom resource is not installed.
+    """
     pods = rest.items(resource_path("pods", app.namespace), Pod)
     selected = [pod for pod in pods if matches_map(fixed_selector(service), pod.labels)]
     owners = {(kind, custom.owner_name(pod)) for kind, custom in CUSTOM_WORKLOADS.items() for pod in selected}

@@ -44,7 +44,7 @@ class NamedEdge(msgspec.Struct, frozen=True):
     caller: Application
     dependency: ServiceName | Address
     observed_with: tuple[Address, ...] = ()
-    """For an IP address from traffic, which stands for an unknown name: the addresses that are disturbed with it."""
+    """Further addresses to disrupt, if `dependency` is an IP address that was seen in traffic and has no known name."""
 
 
 class CallerPod(msgspec.Struct, frozen=True):
@@ -57,7 +57,7 @@ class CallerPod(msgspec.Struct, frozen=True):
 
 
 class ResolvedEdge(msgspec.Struct, frozen=True):
-    """An edge with the pods and the addresses that its ends had before the fault."""
+    """An edge, with the caller's pods and the dependency's addresses as they were before the fault."""
 
     caller: Application
     dependency: ServiceName | Address
@@ -75,7 +75,7 @@ class EdgeObservation(msgspec.Struct, kw_only=True):
     """What the filters and the sockets of an edge showed, and what happened to the caller's pods."""
 
     hit_packets: int
-    surviving_connections: int = 0  # established before the reset, and after it
+    surviving_connections: int = 0  # the connections that were established both before and after the reset
     earlier_sockets: frozenset[tuple[str, int]] = frozenset()  # pod UID and local port, just before the rollback
     reconnected: bool = False  # the caller has tried to open a connection since the reset
     replaced: bool = False
@@ -90,7 +90,7 @@ def parse(values: Iterable[str | NamedEdge], namespace: str = "") -> tuple[Named
     Raises:
         ValueError: A value has an invalid format.
     """
-    return tuple(dict.fromkeys(_parse_edge(each, namespace) if isinstance(each, str) else each for each in values))
+    return tuple(dict.fromkeys(_parse_edge(value, namespace) if isinstance(value, str) else value for value in values))
 
 
 def _parse_edge(value: str, namespace: str) -> NamedEdge:

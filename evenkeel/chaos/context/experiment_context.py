@@ -40,15 +40,17 @@ class ExperimentContext(msgspec.Struct):
     internal_routes: Sequence[str] = ()
     """The routes that probe pods use inside the cluster (the policy's `inside`). If empty, no probe pods start."""
     external_url: str = ""  # the first application's URL for clients outside the cluster; empty if unknown
-    edges: Sequence[NamedEdge] = ()  # those that the fault hits; their callers are among `applications`
+    edges: Sequence[NamedEdge] = ()  # the edges that the fault hits; their callers are among `applications`
     leader_selector: str = ""  # --leader
-    labelled_system: LabelledSystem | None = None  # kept from preflight on: it can't be found while it has no leader
+    # The replicated system is found in preflight and then kept, because it can't be found while it has no leader.
+    labelled_system: LabelledSystem | None = None
     on: Aim | None = None  # what the fault must hit; None lets it choose
     other_faults: OtherFaults | None = None
-    awaited_applications: list[Application] = []  # those of inner blocks, which must become healthy too
+    awaited_applications: list[Application] = []  # applications of inner blocks, which must become healthy too
     ready_before: dict[Application, int] = {}  # `ready_count` before the injection
     only_pods: bool = False  # nodes and the control plane are outside the blast radius
-    bystanders: Sequence[Application] = ()  # those of `applications` that must only be as healthy as before
+    # The applications that the fault does not target. They must only be as healthy as they were before.
+    bystanders: Sequence[Application] = ()
     checkpoint: Callable[[], None] = lambda: None
     """A function that raises an exception if the fault must not go on. A fault calls it while it waits."""
 
@@ -62,11 +64,11 @@ class ExperimentContext(msgspec.Struct):
 
     @property
     def all_applications(self) -> list[Application]:
-        """The block's own applications, and those that it awaits for inner blocks."""
+        """The block's own applications, and the applications whose health it awaits on behalf of inner blocks."""
         return list(dict.fromkeys([*self.applications, *self.awaited_applications]))
 
     def take_over(self, inner: ExperimentContext) -> None:
-        """Add the blast radius of an inner block that has ended before it saw a recovery."""
+        """Take over the wait for the health of an inner block that ended before its applications had recovered."""
         targets = {app for block in (self, inner) for app in block.all_applications if app not in block.bystanders}
         self.awaited_applications += inner.all_applications
         self.bystanders = [app for app in self.all_applications if app not in targets]
@@ -78,7 +80,11 @@ class ExperimentContext(msgspec.Struct):
         return msgspec.structs.replace(self, applications=[app])
 
     def with_guard(self, check: Callable[[], None], around: ChangeContext) -> ExperimentContext:
-        """Return a copy that calls `check` before each change, and makes the change within `around`."""
+        """Return a copy whose cluster and API client call `check` before each change to the cluster.
+
+        Each change runs within the context manager that `around` returns. Callers use this to refuse changes once the
+        watchdog is gone or a stop condition has triggered.
+        """
 
         def checkpoint() -> None:
             with around():
@@ -114,7 +120,7 @@ class ExperimentContext(msgspec.Struct):
     def pods(self, namespace: str, selector: LabelSelector | None) -> list[Pod]:
         """Return the selected pods that have not finished. Raises `RestError` if they can't be listed."""
         pods = self.rest.items(resource_path("pods", namespace), Pod)
-        return [p for p in pods if matches(selector, p.labels) and not p.finished]
+        return [pod for pod in pods if matches(selector, pod.labels) and not pod.finished]
 
     def nodes(self) -> list[Node]:
         """Return the cluster's nodes. Raises `RestError` if they can't be listed."""
@@ -129,7 +135,10 @@ class ExperimentContext(msgspec.Struct):
         return self.rest.get(resource_path("coordination.k8s.io/v1/leases", namespace, component), Lease)
 
     def cluster_state(self) -> ClusterState:
-        """Return the nodes and control-plane pods. Those that other faults hit are not Ready. Raises `RestError`."""
+        """Return the nodes and control-plane pods. Raises `RestError`.
+
+        Nodes that other faults have hit, and their control-plane pods, are reported as not Ready.
+        """
         return ClusterState.read(self.rest).with_failed(self.other_faults.nodes if self.other_faults else ())
 
     def unaffected_state(self) -> ClusterState:
@@ -137,7 +146,10 @@ class ExperimentContext(msgspec.Struct):
         return ClusterState.read(self.rest).without(self.other_faults.nodes if self.other_faults else ())
 
     def is_hit_by_others(self, app: Application) -> bool:
-        """Return whether the fault of another block may keep `app` unhealthy. Any application may need a lost node."""
+        """Return whether the fault of another block may keep `app` unhealthy.
+
+        If that fault hits a node, this is true for every application, because any of them may need the node.
+        """
         others = self.other_faults
         return others is not None and (bool(others.nodes) or str(app) in others.applications)
 
@@ -149,7 +161,8 @@ class ExperimentContext(msgspec.Struct):
     def needed_state(self) -> ClusterState:
         """Return the nodes and control-plane pods that must be healthy before the fault. Raises `RestError`.
 
-        A fault on pods needs only the nodes of those whose replacement may fit on no other node.
+        A fault on pods does not need the whole cluster to be healthy. It needs only the nodes of the targeted pods
+        whose replacements might not be schedulable on any other node.
         """
         state = self.unaffected_state()
         if not self.only_pods:
@@ -187,6 +200,10 @@ class ExperimentContext(msgspec.Struct):
         return sum(pod.ready and not self.is_lost_to_others(pod) for pod in pods)
 
     def _application_problems(self, app: Application) -> list[str]:
+        """Return a list with one message if `app` is unhealthy, and otherwise an empty list.
+
+        A bystander, or an application that another fault has hit, only needs as many Ready pods as it had before.
+        """
         workload = application.workload(self.rest, app)
         desired = desired_replicas(workload)
         ready = self._ready_count(app, workload)
@@ -200,7 +217,8 @@ class ExperimentContext(msgspec.Struct):
 
 def may_need_its_node(pod: Pod) -> bool:
     """Return whether a Ready pod has a volume or a placement rule that may keep its replacement off other nodes."""
-    if not pod.ready or (pod.controller and pod.controller.kind == application.DAEMON_SET):  # it tolerates a cordon
+    # A DaemonSet ignores cordons.
+    if not pod.ready or (pod.controller and pod.controller.kind == application.DAEMON_SET):
         return False
     spec = pod.spec
     has_selector = bool((spec.node_selector or {}).keys() - {"kubernetes.io/os"})

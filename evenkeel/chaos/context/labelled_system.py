@@ -1,4 +1,7 @@
-"""Finds a user's own database by the label on its leader's pod: that of a known operator, or the one of `--leader`."""
+"""Finds a user's own replicated database by the label that marks its leader's pod.
+
+The label is that of a known operator, or the selector that `--leader` gives.
+"""
 
 from __future__ import annotations
 
@@ -14,15 +17,23 @@ from evenkeel.model.simulation.leader_labels import LeaderLabel
 from evenkeel.model.simulation.registry import OPERATORS
 
 TARGET = "labelled"
-CONVENTIONS: Mapping[str, LeaderLabel] = {each.name: each.leader_label for each in OPERATORS if each.leader_label}
+CONVENTIONS: Mapping[str, LeaderLabel] = {
+    operator.name: operator.leader_label for operator in OPERATORS if operator.leader_label
+}
 
 
 class NoLeaderError(ClusterError):
-    """Not exactly one pod is labelled as a leader, or its fellow members are unknown. The message says what to do."""
+    """No pod or several pods are labelled as the leader, or the other members are unknown.
+
+    The message says what to do.
+    """
 
 
 class LabelledSystem(msgspec.Struct, frozen=True, kw_only=True):
-    """A replicated system whose leader's pod has a label. `first_leader` and `size` are from when it was found."""
+    """A replicated system whose leader's pod has a label.
+
+    `first_leader` and `size` are the leader and the number of members at the time when the system was found.
+    """
 
     title: str
     namespace: str
@@ -36,10 +47,10 @@ class LabelledSystem(msgspec.Struct, frozen=True, kw_only=True):
         return list_pods(rest, self.namespace, f"{self.member_selector},{self.leader_selector}")
 
     def leader(self, rest: Rest) -> str:
-        """Return the name of the Ready member with the leader's label; empty if there is none, or no telling which.
+        """Return the name of the Ready member with the leader's label, or an empty string if that is none or unclear.
 
-        A pod on a failed node keeps its labels, and stays Ready until the failure is detected. So the first leader
-        counts only while no other member has the label. Raises `RestError`.
+        A pod on a failed node keeps its labels, and stays Ready until the failure is detected. The first leader
+        therefore counts only while no other member has the label. Raises `RestError`.
         """
         names = [pod.name for pod in self.labelled_pods(rest) if pod.ready]
         candidates = [name for name in names if name != self.first_leader] or names
@@ -53,7 +64,7 @@ def list_pods(rest: Rest, namespace: str, selector: str) -> list[Pod]:
 
 
 def find(rest: Rest, namespace: str, selector: str = "") -> LabelledSystem:
-    """Return the system whose leader `selector` matches, or without one the only system of a known operator.
+    """Return the system whose leader matches `selector`. Without a selector, look for a known operator's leader label.
 
     Raises:
         NoLeaderError: There is no leader or there are several, or the other members can't be determined.
@@ -81,6 +92,7 @@ def find(rest: Rest, namespace: str, selector: str = "") -> LabelledSystem:
 
 
 def _convention(pod: Pod) -> LeaderLabel | None:
+    """Return the leader label of the known operator that marks `pod` as a leader, or None."""
     return next((convention for convention in CONVENTIONS.values() if convention.marks(pod.labels)), None)
 
 

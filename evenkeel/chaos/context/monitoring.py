@@ -24,9 +24,12 @@ def check_options(settings: Settings) -> None:
 
 
 def named_url(settings: Settings, profile: Profile) -> str:
-    """Return the URL of the Prometheus that the user named, if any. Nothing passes while it can't be queried."""
+    """Return the URL of the Prometheus that the user named, or an empty string.
+
+    If the user has named a Prometheus, no experiment passes while that server can't be queried.
+    """
     if on_kind.applies(settings.cluster, settings.environment):
-        return ""  # no other server than kind's own has seen this cluster
+        return ""  # only the Prometheus that Evenkeel starts beside kind monitors this cluster
     return settings.prometheus_url or profile.prometheus.url
 
 

@@ -114,9 +114,12 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         return measurements.add_to_profile(profile.for_namespace(self.namespace), self.dependencies_path)
 
     def _with_installed_probes(self, profile: Profile) -> Profile:
-        """The policy also has the probes of the other environments."""
+        """Return the profile with only the probes whose Services exist in the cluster.
+
+        The policy may also have probes for other environments than the installed one.
+        """
         installed = _installed_services(self.cluster, self.kubeconfig, self.context)
-        probes = {service: each for service, each in profile.probes.items() if service in installed}
+        probes = {service: requests for service, requests in profile.probes.items() if service in installed}
         return msgspec.structs.replace(profile, probes=probes)
 
     @property
@@ -167,7 +170,10 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
 
 @cache
 def _select_namespace(requested: str, provider: str, kubeconfig: str, context: str) -> str:
-    """Cached, so that a run keeps its scope to the end, also while the API is down."""
+    """Return the namespace that the run is confined to, or an empty string.
+
+    The result is cached, so that a run keeps its scope to the end, even while the API is down.
+    """
     return select_namespace(clusters.open_cluster(provider, kubeconfig, context), requested)
 
 
@@ -175,7 +181,11 @@ def _select_namespace(requested: str, provider: str, kubeconfig: str, context: s
 def _load_profile(
     requested: str, policy: Path | None, relative_to: Path, provider: str, kubeconfig: str, context: str
 ) -> Profile:
-    """Cached, so that all experiments of a process have the same limits. `relative_to` is only a part of the key."""
+    """Return the requested or detected profile, with the policy applied.
+
+    The result is cached, so that all experiments of a process have the same limits. `relative_to` is unused, and only
+    makes the working directory part of the cache key.
+    """
     if requested or provider != clusters.BY_KUBECONFIG:
         return detection.select_profile(requested, {"provider": provider}, policy)
     cluster = clusters.open_cluster(provider, kubeconfig, context)
@@ -228,6 +238,9 @@ def from_environment(environment: Mapping[str, str] = os.environ) -> Settings:
 
 @cache
 def _installed_services(provider: str, kubeconfig: str, context: str) -> frozenset[str]:
-    """Return NAMESPACE/NAME of each Service. They are read once, because a fault may delete one or stop the API."""
+    """Return NAMESPACE/NAME of each Service in the cluster.
+
+    The result is cached, because a fault may delete a Service or stop the API.
+    """
     rest = Rest.for_cluster(Settings(cluster=provider, kubeconfig=kubeconfig, context=context).open_cluster())
-    return frozenset("/".join(each.key) for each in rest.items("/api/v1/services", Service))
+    return frozenset("/".join(service.key) for service in rest.items("/api/v1/services", Service))

@@ -1,9 +1,10 @@
-"""The block, which runs every experiment.
+"""The class `Block`, which takes every fault through these steps.
 
     preflight → record the rollback → inject → verify → [the caller's code] → roll back → wait for health
 
-Blocks nest. An inner block counts what the others have hit as lost, rolls back only its own changes, and waits until
-its applications are as healthy as it found them. The enclosing block waits for the rest.
+Blocks can be nested. An inner block treats the pods and nodes that the other open blocks have hit as unavailable. It
+rolls back only its own changes, and waits only until its applications are as healthy as they were when it began. The
+enclosing block later waits for full health.
 """
 
 from __future__ import annotations
@@ -41,7 +42,7 @@ logger = logging.getLogger("evenkeel.experiments")
 
 
 class StepError(Exception):
-    """A step of a block was refused or has failed. The block's conclusion has the reason too."""
+    """A step of a block was refused or has failed. The block's conclusion reports the same reason."""
 
     def __init__(self, block: Block, reason: str) -> None:
         super().__init__(reason)
@@ -53,18 +54,18 @@ class _Stack:
     """The blocks that are open on one cluster, outermost first, and what they share."""
 
     blocks: list[Block] = field(default_factory=list)
-    runs: list[ExperimentRun] = field(default_factory=list)  # also those of the blocks that have ended
+    runs: list[ExperimentRun] = field(default_factory=list)  # includes the runs of blocks that have ended
     monitor: Monitor = field(default_factory=Monitor)
     step_lock: threading.RLock = field(default_factory=threading.RLock)
     own_writes: OwnWrites = field(default_factory=OwnWrites)
-    signals: Sequence[str] = ()  # the names of those that have arrived
+    signals: Sequence[str] = ()  # the names of the signals, such as SIGINT, that this process has received
 
 
 _stacks: dict[tuple[str, ...], _Stack] = {}
 
 
 def runs_in_effect() -> list[ExperimentRun]:
-    """Return the runs of the open blocks that have started, and have not seen the cluster healthy since."""
+    """Return the runs of the open blocks whose fault was injected and whose cluster is not yet healthy again."""
     runs = [block.run for stack in _stacks.values() for block in stack.blocks]
     return [run for run in runs if run.times.injected < NEVER and run.times.healthy == NEVER]
 
@@ -78,11 +79,13 @@ class Block:
             ...
         block.conclusion().result()
 
-    A caller that causes the disruption itself calls `begin` instead, after `guard` if it changes the cluster through
-    Evenkeel. Without `guard` and `prepare`, the block only reads.
+    A caller that causes the disruption itself calls `begin` instead of `prepare` and `start`. If it changes the cluster
+    through Evenkeel, it must call `guard` before `begin`. A block on which neither `guard` nor `prepare` is called only
+    reads from the cluster.
 
-    The steps may be called from any thread, and run one at a time. Each raises `StepError` if it fails, `Stopped` if a
-    stop condition triggers, and `InternalError` if Evenkeel crashes. `conditions` are further stop conditions.
+    The steps may be called from any thread, and run one at a time. A step raises `StepError` if it fails, `Stopped` if
+    a stop condition triggers, and `InternalError` if Evenkeel crashes. `conditions` are stop conditions in addition to
+    those of the clients and of Prometheus.
     """
 
     def __init__(
@@ -96,23 +99,26 @@ class Block:
         self._stack = _Stack()
         self._watching = ExitStack()
         self._sustainer = sustaining.Sustainer(run)
-        self._earlier_entries: frozenset[int] = frozenset()  # of the journal: they belong to enclosing blocks
-        self._inner_runs: list[ExperimentRun] = []  # finished ones whose health was left to this block
-        self._aborted = False  # nothing is left to do but the rollback
-        self._ended_by = ""  # an exception that leaves no time to wait for the recovery
+        # The ids of the journal entries that belong to enclosing blocks, and that this block must not roll back.
+        self._earlier_entries: frozenset[int] = frozenset()
+        # The runs of finished inner blocks whose return to health this block must wait for.
+        self._inner_runs: list[ExperimentRun] = []
+        self._aborted = False  # if True, no further step may run, apart from the rollback
+        # The name of an exception, such as KeyboardInterrupt, that ended the block without a wait for the recovery.
+        self._ended_by = ""
         self._stopped = False
-        self._endings = [  # those that have not been taken yet
-            each
-            for each in by_type(run.fault.checks, Ending)
-            if not each.targets or run.experiment.target in each.targets
+        self._endings = [  # the fault's own last steps that have not run yet
+            ending
+            for ending in by_type(run.fault.checks, Ending)
+            if not ending.targets or run.experiment.target in ending.targets
         ]
 
     @contextmanager
     def opened(self) -> Iterator[None]:
-        """Roll everything back at the end, however the `with` statement ends.
+        """Open the block for a `with` statement, and roll everything back at the end, however the statement ends.
 
-        A failed step, a stop condition, SIGINT and SIGTERM end it without an exception: the conclusion has them. If a
-        rollback fails, the watchdog keeps trying.
+        A failed step, a stop condition, SIGINT and SIGTERM end the statement without an exception. The block's
+        `conclusion` reports them instead. If a rollback fails, the watchdog keeps trying.
         """
         with self._on_stack():
             record = partial(interference.record, self.run)
@@ -139,7 +145,7 @@ class Block:
             preparation.start_watchdog(run)
 
     def begin(self) -> None:
-        """Start the clients for a disruption that the caller causes."""
+        """Start the clients, and record the present time as the start of a disruption that the caller causes."""
         with self._step():
             self.clients.start()
             self.run.times.injected = self.run.times.proven = self.run.clock.now()
@@ -163,7 +169,7 @@ class Block:
             self._changes.watch(dict.fromkeys(run.victim.paths, run.victim.fields))
 
     def require_sustainable(self) -> None:
-        """Check that the prepared fault can last as long as the caller's code."""
+        """Refuse the prepared fault if it would end by itself, possibly before the caller's code has finished."""
         with self._step():
             if reason := sustaining.why_not_sustainable(self.run):
                 raise preparation.NotStartedError(reason)
@@ -175,9 +181,13 @@ class Block:
             injection.recheck(self.run)
 
     def start(self) -> None:
-        """Inject the prepared fault and wait for its proof. Without one, `run.times.proven` stays `NEVER`."""
+        """Inject the prepared fault, and wait for the proof that it took effect.
+
+        If the proof does not come, this method still returns, and `run.times.proven` stays `NEVER`.
+        """
         with self._step():
-            if self._stopped:  # by another thread, so its rollback is no longer pending
+            # Another thread has stopped the block, so nothing would roll back a fault that is injected now.
+            if self._stopped:
                 raise preparation.NotStartedError("not started: its block had ended")
             recovery.note_ended_effects(self._stack.runs)
             injection.read_evidence(self.run)
@@ -193,14 +203,18 @@ class Block:
                 injection.verify(self.run)
 
     def run_to_end(self) -> None:
-        """Take the started fault's `Ending` now, as a part of its injection, instead of at the end of the block."""
+        """Run the fault's own last steps (its `Ending`) now, as part of the injection, and not at the block's end."""
         with self._step():
             while self._endings:
                 recovery.take_ending(self.run, self._endings.pop())
                 self.run.times.injection_finished = self.run.clock.now()
 
     def wait_for_recovery(self, meanwhile: Callable[[], None] | None = None) -> None:
-        """Wait until everything has recovered that can while the fault lasts. `run.recovered` says whether it did."""
+        """Wait until the cluster and the clients have recovered as far as they can while the fault is in place.
+
+        Afterwards, `run.recovered` says whether they did. `meanwhile` is called at each poll until the cluster has
+        recovered.
+        """
         with self._step():
             recovery.observe(self.run, self.clients.status, meanwhile)
             self.clients.after_observation()
@@ -217,7 +231,9 @@ class Block:
             recovery.note_ended_effects(self._inner_runs)
             self._sustainer.confirm()
             if run.victim.fields and run.monitor.trigger is None:
-                self._changes.read()  # afterwards, a field that others have removed would look rolled back
+                # Read the edited fields now. After the rollback, a field that somebody else has removed would look as
+                # if it had been rolled back.
+                self._changes.read()
             self._end_fault()
             self._watching.close()
             if run.monitor.trigger is not None:
@@ -231,14 +247,22 @@ class Block:
 
     @property
     def history(self) -> History:
-        """What has happened. Until the block has closed, and if it was aborted, that lacks its clients' calls."""
+        """The record of what has happened in the block.
+
+        It includes the clients' calls only after the block has closed, and only if the block was not aborted by an
+        exception.
+        """
         if self._history is not None:
             return self._history
         history = collection.of_block(self.run, self.clients.measurement)
         return replace(history, record=replace(history.record, needs_limit=self.clients.has_limits))
 
     def verify_recovery(self, *, next_fault: float = NEVER, max_wait_s: float = metrics.MAX_SCRAPE_WAIT_S) -> None:
-        """Add Prometheus' series to the history of the closed block, as `metrics.read` does, unless it has them."""
+        """Read from Prometheus the series that show the recovery, and add them to the history of the closed block.
+
+        This does nothing if the history has them already, if nothing was injected, or if the run was interrupted. The
+        arguments are those of `metrics.read`.
+        """
         history, until = self._history, self.clients.measurement.probed_until
         if history is not None and history.record.injected and history.metrics is None and not self.run.interrupted:
             with reporting_crashes():
@@ -251,6 +275,7 @@ class Block:
             return judge(history := self.history, history.policy)
 
     def _clean_up(self) -> None:
+        """Stop the background threads, and roll back the journal entries that don't belong to enclosing blocks."""
         run = self.run
         run.observer.stop()
         self._sustainer.close()
@@ -260,6 +285,10 @@ class Block:
 
     @contextmanager
     def _step(self) -> Iterator[None]:
+        """Run the enclosed code as one step, under the lock that all nested blocks share.
+
+        Any exception other than `Stopped` aborts the block. An ordinary error is recorded and raised as `StepError`.
+        """
         with self._stack.step_lock:
             if self._aborted:
                 raise StepError(self, f"{self.run.experiment.name} has ended early")
@@ -285,7 +314,11 @@ class Block:
 
     @contextmanager
     def _stopping(self) -> Iterator[None]:
-        """Call `stop` at the end, also after a failed assertion, unless the process is about to end."""
+        """Call `stop` after the enclosed code, even after a failed assertion, unless the block was aborted.
+
+        `stop` is also skipped after a signal, because it waits for a healthy cluster and the process is about to end.
+        `Stopped` and this block's own `StepError` are swallowed, because the conclusion reports them.
+        """
         try:
             with suppress(Stopped):
                 yield
@@ -302,6 +335,10 @@ class Block:
                     self.stop()
 
     def _close(self, *, evaluate: bool) -> None:
+        """Roll back what is left, stop the clients and clean up.
+
+        With `evaluate`, also read the final evidence and store the complete history.
+        """
         run = self.run
         with run.monitor.uninterrupted():
             if self._stack.signals:
@@ -329,13 +366,17 @@ class Block:
                 self._history = self.clients.history()
 
     def _try(self, step: Callable[[], None]) -> None:
+        """Call `step`, and record its error instead of raising it, so that the later steps of a clean-up still run."""
         try:
             step()
         except Exception as error:
             self._record(error)
 
     def _end_fault(self) -> None:
-        """Begin the rollback with the fault's own last step, while the stop conditions are still watched."""
+        """Run the fault's own last steps (its `Ending`), which count as the start of the rollback.
+
+        The stop conditions are still watched during these steps.
+        """
         run = self.run
         with suppress(Stopped):
             while self._endings and run.times.injection_finished < NEVER:
@@ -344,6 +385,7 @@ class Block:
                 recovery.take_ending(run, self._endings.pop())
 
     def _roll_back(self) -> None:
+        """Roll back the faults of the inner blocks that are still in place, innermost first, and then this fault."""
         blocks = self._stack.blocks
         for inner in reversed(blocks[blocks.index(self) + 1 :]):
             if inner.run.times.rollback_started == NEVER:
@@ -355,19 +397,24 @@ class Block:
 
     @contextmanager
     def _writing(self) -> Iterator[None]:
-        """Keep all open blocks from taking this one's edits for somebody else's."""
+        """Mark the enclosed edits as Evenkeel's own, so that no open block reports them as somebody else's changes."""
         edits = bool(self.run.victim.fields) or self.run.fault.restores_values
         with self._stack.own_writes.writing() if edits else nullcontext():
             yield
 
     def _roll_back_for_caller(self) -> None:
-        """Roll all faults back from a monitor's thread, because the caller's code goes on despite a stop condition."""
+        """Roll back the faults of all open blocks, innermost first.
+
+        The monitor calls this from its own thread if the caller's code keeps running after a stop condition has
+        triggered.
+        """
         with self._stack.step_lock:
             for block in reversed(self._stack.blocks):
                 block._try(block._roll_back)
 
     @contextmanager
     def _on_stack(self) -> Iterator[None]:
+        """Register this block as open on its cluster. The outermost block also installs the signal handlers."""
         key = safety_session.cluster_key(self.run.context.cluster)
         stack = self._stack = _stacks.setdefault(key, self._stack)
         self.run.monitor = stack.monitor
@@ -385,22 +432,30 @@ class Block:
         return [block.run for block in self._stack.blocks if block is not self]
 
     def _account_for_others(self) -> None:
-        """Tell the context what other blocks have hit, or are prepared to."""
+        """Record in the context which pods and nodes the other blocks have hit, or are prepared to hit."""
         finished = [run for block in self._stack.blocks for run in block._inner_runs if run.times.healthy == NEVER]
         unfinished = [run for run in self._other_runs() if run.times.healthy == NEVER]
         self.run.context.other_faults = _faults_of(unfinished + finished)
 
     def _others_in_place(self) -> list[Block]:
+        """Return the other open blocks whose fault was injected and is not yet being rolled back."""
         others = (block for block in self._stack.blocks if block is not self)
-        return [block for block in others if block.run.times.injected < NEVER == block.run.times.rollback_started]
+        return [
+            block for block in others if block.run.times.injected < NEVER and block.run.times.rollback_started == NEVER
+        ]
 
     def _await_health(self) -> None:
-        """Wait for a healthy cluster. What a fault that is still in place may keep unhealthy is left to its block."""
+        """Wait for a healthy cluster after the rollback, and record when the fault's effects ended.
+
+        The fault of another block may still be in place and keep the applications unhealthy. In that case, the
+        innermost such block takes over the wait for them.
+        """
         context = self.run.context
         in_place = self._others_in_place()
         context.other_faults = _faults_of([block.run for block in in_place])
         problem = recovery.wait_healthy(self.run, self.clients.status)
-        if problem and (self.clients.has_limits or not self.run.is_nested):  # or else the enclosing block waits again
+        # A nested block whose clients have no limits reports no problem, because the enclosing block waits again.
+        if problem and (self.clients.has_limits or not self.run.is_nested):
             self.run.problems.append(problem)
         if not self.run.is_ending_early:
             self.clients.after_recovery()
@@ -416,6 +471,7 @@ class Block:
 
 
 def _faults_of(runs: Sequence[ExperimentRun]) -> OtherFaults | None:
+    """Return the pods, nodes and applications that the faults of these runs hit, or None if there are no runs."""
     if not runs:
         return None
     return OtherFaults(

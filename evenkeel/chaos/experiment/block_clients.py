@@ -1,4 +1,4 @@
-"""The clients that start and end with a block. The block calls each of their steps at its time."""
+"""The clients that start and end with a block, such as Evenkeel's own probes."""
 
 from __future__ import annotations
 
@@ -28,13 +28,16 @@ from evenkeel.chaos.faults.fault_checks import Stage
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.monitor import Condition
 
-LONG_INJECTION_S = 10.0  # a shorter burst of work is no overload
+LONG_INJECTION_S = 10.0  # the CPU usage of a shorter injection is not read: a short burst is no overload
 
 
 class BlockClients:
-    """The steps for a block without clients of its own, in their order."""
+    """The hooks through which a `Block` drives its clients, listed in the order in which it calls them.
 
-    has_limits = False  # whether the policy judges their calls
+    This base class stands for a block that has no clients, so its hooks do nothing.
+    """
+
+    has_limits = False  # whether the policy's limits apply to the clients' calls
 
     def __init__(self, run: ExperimentRun) -> None:
         self.run = run
@@ -42,37 +45,37 @@ class BlockClients:
         self.status = recovery.Clients(run)
 
     def check(self) -> None:
-        """Raise `NotStartedError` if they could not measure the fault. This changes nothing."""
+        """Raise `NotStartedError` if the clients could not measure the fault. This changes nothing in the cluster."""
 
     def start(self) -> None:
-        """Start them, and return when they have a baseline."""
+        """Start the clients, and return when they have a baseline."""
 
     def before_injection(self) -> None:
-        """Read what depends on the chosen victim."""
+        """Take the last readings before the injection, when the victim has been chosen."""
 
     def conditions(self) -> list[Condition]:
-        """Return their stop conditions."""
+        """Return the stop conditions that depend on the clients' calls."""
         return []
 
     @contextmanager
     def verifying(self) -> Iterator[None]:
-        """Enclose the wait for the fault's proof."""
+        """Take readings before and after the enclosed wait for the fault's proof."""
         yield
 
     def after_observation(self) -> None:
-        """Finish what needs the fault in place."""
+        """Finish the measurements that need the fault to be in place."""
 
     def after_recovery(self) -> None:
-        """Finish what needs a healthy cluster."""
+        """Finish the measurements that come after the wait for a healthy cluster."""
 
     def read_evidence(self) -> None:
-        """Read what the clean-up removes."""
+        """Read the evidence that the clean-up is about to remove."""
 
     def stop(self) -> None:
-        """Stop them, also if they have not started."""
+        """Stop the clients. This is also called if they were never started."""
 
     def history(self) -> History:
-        """Return the history of the closed block with their calls."""
+        """Return the history of the closed block, including the clients' calls."""
         return collection.of_block(self.run, self.measurement)
 
 
@@ -91,7 +94,8 @@ class Probes(BlockClients):
 
     def start(self) -> None:
         run, measurement = self.run, self.measurement
-        measurement.read_cpu_usage(run)  # other work shows best before the fault keeps the cluster busy
+        # Other work on the machine is easiest to detect before the fault keeps the cluster busy.
+        measurement.read_cpu_usage(run)
         probing.start(run, measurement)
         limits = measurement.limits(run)
         own_traffic.start(run, measurement, lambda: limits.of_traffic(run.profile, run.context.applications[0]))
@@ -108,7 +112,8 @@ class Probes(BlockClients):
 
     @contextmanager
     def verifying(self) -> Iterator[None]:
-        if self.run.clock.now() - self.run.times.injected >= LONG_INJECTION_S:  # a drain starts its pods in that time
+        # A long injection, such as a drain, already starts replacement pods, so its CPU usage matters.
+        if self.run.clock.now() - self.run.times.injected >= LONG_INJECTION_S:
             self.measurement.read_cpu_usage(self.run)
         detection.audit(self.run, self.measurement, Stage.BEFORE_EFFECT)
         yield
@@ -139,7 +144,7 @@ class Probes(BlockClients):
 
 
 class StopProbes(Probes):
-    """Probes that only serve the stop condition on outages. No limit applies to them."""
+    """Probes that run only so that the stop condition on outages can trigger. They don't affect the verdict."""
 
     has_limits = False
 
@@ -158,7 +163,7 @@ class ClusterProbes(Probes):
         self.measurement.has_other_clients = True
 
     def check(self) -> None:
-        """No request of the user is sent."""
+        """Check nothing, because these probes send none of the user's requests."""
 
     def history(self) -> History:
         return replace(super().history(), applications=(), services=())

@@ -85,6 +85,7 @@ def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
 
 
 def _examine_namespace(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
+    """Return the diagnosis for a run that is confined to one namespace, where only permissions limit the faults."""
     faults = []
     for fault in catalogue.all_faults().values():
         unavailable_reason = NEEDS_CLUSTER
@@ -117,7 +118,14 @@ def _examine_namespace(cluster: Cluster, distribution: str, profile: str) -> Dia
 
 
 def _why_not(fault: Fault, reasons: dict[Capability, str], managed: bool, refused: Sequence[Refusal]) -> str:
+    """Return why `fault` can't run on the cluster, or an empty string if it can.
+
+    `reasons` says why each capability is missing, `managed` whether a provider runs the control plane, and `refused`
+    which permissions for node access the account lacks.
+    """
     if managed and fault.requirements.capabilities and any(part in fault.__module__ for part in CONTROL_PLANE_PACKAGES):
         return MANAGED_CONTROL_PLANE
     missing = [f"needs {need}: {reasons[need]}" for need in sorted(fault.requirements.capabilities) if reasons[need]]
-    return "; ".join(missing or (dict.fromkeys(map(str, refused)) if fault.requirements.capabilities else ()))
+    if missing:
+        return "; ".join(missing)
+    return "; ".join(dict.fromkeys(map(str, refused))) if fault.requirements.capabilities else ""

@@ -32,25 +32,27 @@ NO_VICTIM = Victim("", "")
 
 
 class Injection(msgspec.Struct):
-    """What a fault reaches through its victim, the evidence of it, and where its rollback is recorded."""
+    """The state of a fault's injection: its blast radius, the evidence for its proof, and its recorded rollback."""
 
     footprints: Sequence[Footprint] = ()
     blast_radius: list[str] = []  # the accepted outages
-    hit: list[str] | None = None  # as in the result
+    hit: list[str] | None = None  # the workloads and Services that lose Ready pods, as in `Result.hit`
     victim_nodes: VictimNodes = msgspec.field(default_factory=VictimNodes)
-    already_terminating: frozenset[str] = frozenset()  # the UIDs of pods whose shutdown is no effect of the fault
+    # The UIDs of the pods that were terminating before the injection.
+    already_terminating: frozenset[str] = frozenset()
     before: Evidence = {}
     after: Evidence = {}
     rollback: Rollback | None = None
     journal_entry: int | None = None
-    is_rollback_incomplete: bool = False  # the rest is up to a person
+    is_rollback_incomplete: bool = False  # a person must finish the rollback
     retries: Retries = msgspec.field(default_factory=Retries)
 
 
 class ExperimentRun(msgspec.Struct):
-    """The state that the steps of one block share. It has nothing about clients.
+    """The state that the steps of one block share. The clients keep their state separately, in a `Measurement`.
 
-    No verdict is taken from this object: `conclusion.collection` freezes it into an `ExperimentRecord`.
+    No verdict is computed from this object directly. `conclusion.collection` first copies it into an
+    `ExperimentRecord`.
     """
 
     experiment: Experiment
@@ -64,15 +66,15 @@ class ExperimentRun(msgspec.Struct):
     monitor: Monitor = msgspec.field(default_factory=Monitor)
     session: SafetySession | None = None
 
-    has_test_code: bool = False  # it runs within the block, and may change the cluster itself
-    awaits_health: bool = True  # False: the caller waits for what its next step needs
+    has_test_code: bool = False  # the caller's own code runs within the block, and may change the cluster
+    awaits_health: bool = True  # if False, the block does not wait for a healthy cluster after its rollback
     aimed_at_control_plane: bool = False
     victim: Victim = NO_VICTIM
     injection: Injection = msgspec.field(default_factory=Injection)
     times: FaultTimes = msgspec.field(default_factory=FaultTimes)
-    recovered: bool = False  # without the rollback, as far as the fault lets anything recover
+    recovered: bool = False  # the cluster recovered as far as it can while the fault was still in place
     cut_short: bool = False  # a client or a stop condition ended the observation before the recovery
-    interrupted: bool = False  # as by Ctrl-C, so nobody waited for the recovery
+    interrupted: bool = False  # a signal such as Ctrl-C ended the block without a wait for the recovery
     trigger: Trigger | None = None  # the stop condition that had triggered when the block ended
 
     problems: list[str] = []  # reasons why the verdict can't be a pass, in order of occurrence
@@ -97,17 +99,21 @@ class ExperimentRun(msgspec.Struct):
 
     @property
     def is_invalidated(self) -> bool:
-        """Whether somebody else's change has left the fault without a verdict, so that it need not be observed."""
+        """Whether a change by somebody else has made a verdict impossible, so that the observation can end."""
         return any(change.influence is Influence.INVALIDATES for change in self.interference)
 
     @property
     def is_ending_early(self) -> bool:
-        """Whether nothing may be waited for any more, because of a signal, or so that enclosing faults end at once."""
+        """Whether the block must skip all further waits.
+
+        This is the case after a signal. It is also the case in a nested block after a stop condition, because the
+        enclosing faults must then be rolled back at once.
+        """
         return self.interrupted or (self.is_nested and self.monitor.trigger is not None)
 
     @property
     def disrupted_nodes(self) -> set[str]:
-        """The nodes on whose health, or on whose control-plane pods, no other fault may count."""
+        """The nodes that this fault disrupts. Other faults must treat them and their control-plane pods as failed."""
         nodes = {node for footprint in self.injection.footprints for node in footprint.nodes}
         hits_only_pods = self.victim.kind in ("Pod", "Pods") or self.victim.edges
         return nodes if hits_only_pods and not self.tests_control_plane else nodes | set(self.victim.nodes)

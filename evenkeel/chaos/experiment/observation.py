@@ -1,4 +1,4 @@
-"""The clients of a block that measures what somebody else does to the cluster, for minutes or for days."""
+"""The clients for `--during`, which measure what somebody else does to the cluster, for minutes or for days."""
 
 from __future__ import annotations
 
@@ -64,12 +64,15 @@ class ObservationPlan:
     sees_nodes: bool
     detection_s: float  # how long the cluster takes to notice a failed node
     unprobed: Sequence[str]  # the services that get no request
-    missed: Sequence[str]  # those of them that the user has chosen
+    missed: Sequence[str]  # the unprobed services that the user has asked to observe
     applications: Sequence[Application] = ()  # the observed workloads, whose mesh the probe pods join
 
 
 class ObservingClients(BlockClients):
-    """One observation. Unless a subject needs probe pods, it sends the API server only GET requests."""
+    """The probes and the cluster watch of one observation.
+
+    They send only GET requests to the API server, unless a subject needs probe pods.
+    """
 
     def __init__(self, run: ExperimentRun, plan: ObservationPlan) -> None:
         super().__init__(run)
@@ -83,7 +86,7 @@ class ObservingClients(BlockClients):
         self._since = self._suspended_s = 0.0
 
     def start(self) -> None:
-        """Return when every probe succeeds.
+        """Start watching the cluster and sending probes, and return when every probe succeeds.
 
         Raises:
             NotMeasuredError: A probe fails already.
@@ -92,7 +95,9 @@ class ObservingClients(BlockClients):
             ClusterError: The nodes or pods can't be read.
             ProberError: The prober did not start.
         """
-        cluster, subjects, directory = self.plan.cluster, self.plan.subjects, self.run.settings.samples_directory()
+        cluster = self.plan.cluster
+        subjects = self.plan.subjects
+        directory = self.run.settings.samples_directory()
         self.measurement.objectives = objectives.configured(self.run.settings, self.plan.profile, cluster)
         if self.measurement.objectives is not None:
             self.measurement.objectives.check()
@@ -110,7 +115,8 @@ class ObservingClients(BlockClients):
         pods = list if self._pods is None else self._pods.clients
         baseline = Baseline(self._clock, self._prober, pods, max_age_s=MAX_LAG_S + slowest_s)
         baseline.wait(length_s, BASELINE_TIMEOUT_S + slowest_s)
-        self._since, self._suspended_s = self._clock.now(), sample.suspended_s()
+        self._since = self._clock.now()
+        self._suspended_s = sample.suspended_s()
 
     def stop(self) -> None:
         self._clients.close()
@@ -127,11 +133,17 @@ class ObservingClients(BlockClients):
         return [(self._clock.format_timestamp(at), text) for at, text in news if at > self._since]
 
     def is_settled(self, since: float) -> bool:
-        """Return whether no followed pod is starting or terminating, and none has changed lately or `since` then."""
+        """Return whether no watched pod is starting or terminating, and the pods have been quiet for a while.
+
+        The quiet period counts from the last change of a pod, or from the monotonic time `since` if that is later.
+        """
         return self._follower.is_settled(since)
 
     def finish(self, checks: Sequence[Check] = ()) -> Observation:
-        """Stop, and return the history with `checks`, and with those that say what was not observed."""
+        """Stop the clients, and return the observation's history.
+
+        The history has the caller's `checks`, and further checks that say what was not observed.
+        """
         period = Interval(self._since, self._clock.now())
         was_current = self._follower.is_current
         gaps = self._follower.stop()
@@ -143,21 +155,21 @@ class ObservingClients(BlockClients):
         self.disruptions = find_disruptions(history.episodes, history.losses, self.plan.detection_s)
         subjects = [dataclasses.replace(subject, target=subject.target.public) for subject in self.plan.subjects]
         series = [Series(subject.target, period.start, self._periods_of(subject.row.name)) for subject in subjects]
-        from_pods = [one for one, subject in zip(series, self.plan.subjects, strict=True) if subject.inside]
+        from_pods = [outages for outages, subject in zip(series, self.plan.subjects, strict=True) if subject.inside]
         breaks = [
-            *_read(self._prober, [one for one in series if one not in from_pods], "the prober"),
+            *_read(self._prober, [outages for outages in series if outages not in from_pods], "the prober"),
             *_read(self._pods, from_pods, "the supervision of the probe pods"),
         ]
         if (suspended_s := sample.suspended_s() - self._suspended_s) > RESOLUTION_S:
             breaks.append(f"this machine was suspended for {suspended_s:.1f} s, and later times are early by as much")
-        for one in series:
-            one.finish(period.end)
-        for one in from_pods:
-            one.holes = [replace(hole, reason="no probe pod observed it") for hole in one.holes]
+        for outages in series:
+            outages.finish(period.end)
+        for outages in from_pods:
+            outages.holes = [replace(hole, reason="no probe pod observed it") for hole in outages.holes]
         return Observation(
             period=period,
             subjects=subjects,
-            series={one.target.name: one for one in series},
+            series={outages.target.name: outages for outages in series},
             disruptions=self.disruptions,
             rows={row.name: row for row in self.plan.matrix.rows},
             policy=judging_keys(self.plan.profile),
@@ -170,9 +182,12 @@ class ObservingClients(BlockClients):
         )
 
     def _uncovered(self, from_pods: Sequence[Series]) -> Iterator[str]:
-        """Yield a sentence if probe pods left gaps. They are lost during disruptions, so even a short one counts."""
-        if holes := merge_intervals(hole for one in from_pods for hole in one.holes):
-            names = join_truncated(sorted({one.target.service for one in from_pods if one.holes}))
+        """Yield one sentence about the periods that no probe pod observed, if there were any.
+
+        Even a short gap counts, because probe pods tend to be lost exactly during disruptions.
+        """
+        if holes := merge_intervals(hole for outages in from_pods for hole in outages.holes):
+            names = join_truncated(sorted({outages.target.service for outages in from_pods if outages.holes}))
             longest = max(holes, key=lambda hole: hole.length)
             yield (
                 f"no probe pod observed {names} for {sum(hole.length for hole in holes):.1f} s in all, "
@@ -180,11 +195,19 @@ class ObservingClients(BlockClients):
             )
 
     def _periods_of(self, service: str) -> list[Interval]:
-        concerning = (each for each in self.disruptions if any(loss.service == service for loss in each.losses))
-        return [period_of(disruption) for disruption in concerning]
+        """Return the period of each disruption in which `service` lost a pod."""
+        return [
+            period_of(disruption)
+            for disruption in self.disruptions
+            if any(loss.service == service for loss in disruption.losses)
+        ]
 
     def _gap_checks(self, breaks: Sequence[str], gaps: Sequence[ReadGap], *, was_current: bool) -> Iterator[Check]:
-        """Yield what was not observed. It decides the verdict if it may hide an outage, and not only its cause."""
+        """Yield an unknown check for each thing that was not observed.
+
+        A gap affects the verdict if it may hide an outage. A gap that may hide only the cause of an outage is
+        informational.
+        """
         history = self._follower.history
         hidden_outages = list(breaks)
         if self.plan.missed:
@@ -204,7 +227,10 @@ class ObservingClients(BlockClients):
             remarks.append(f"the cluster could not be read in {len(gaps) - len(longest)} shorter periods")
         if not self.plan.sees_nodes:
             remarks.append("this account may not list nodes, so a drain shows only as evictions")
-        for name, ports in {each.row.name: each.other_ports for each in self.plan.subjects if each.other_ports}.items():
+        unprobed_ports = {
+            subject.row.name: subject.other_ports for subject in self.plan.subjects if subject.other_ports
+        }
+        for name, ports in unprobed_ports.items():
             remarks.append(
                 f"{name} got no request at port {join_truncated([str(port) for port in ports])}; add `probes` for it"
             )
@@ -221,9 +247,9 @@ def _read(source: Prober | Supervisor | None, series: Sequence[Series], name: st
         return
     if source.ended_early:
         yield f"{name} ended early: {source.ended_early}"
-    by_name = {each.target.name: each for each in series}
+    by_name = {outages.target.name: outages for outages in series}
     try:
-        for each in sample.stream(source.path):
-            by_name[each.name].add(each)
+        for recorded in sample.stream(source.path):
+            by_name[recorded.name].add(recorded)
     except (sample.SamplesError, OSError) as error:
         yield str(error)

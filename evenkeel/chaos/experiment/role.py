@@ -1,5 +1,8 @@
-"""The RBAC permissions that the faults declare, as manifests. Shipped as deploy/rbac/disruptor.yaml, and with those of
-faults that reach nodes by privileged pods as disruptor-nodes.yaml."""
+"""Generates RBAC manifests from the permissions that the faults declare.
+
+Two outputs are shipped in deploy/rbac: disruptor.yaml, and disruptor-nodes.yaml, which also covers the faults that
+reach nodes through privileged pods.
+"""
 
 from __future__ import annotations
 
@@ -71,6 +74,7 @@ def manifests(faults: Sequence[Fault], applications: Sequence[Application], opti
 
 
 def _cluster_permissions(faults: Sequence[Fault], applications: Sequence[Application]) -> set[Permission]:
+    """Return all permissions that `faults` need in a run that is not confined to a namespace."""
     needed = {*common_permissions(applications), *client.SECRET_PERMISSIONS}
     for fault in faults:
         needed.update(fault_permissions(fault.requirements.permissions, applications))
@@ -91,9 +95,10 @@ def namespace_permissions(faults: Sequence[Fault], namespace: str) -> list[Permi
 
 
 def namespace_manifests(faults: Sequence[Fault], namespace: str, custom: Sequence[Application] = ()) -> str:
-    """Return all that `prove -n` needs for `faults` on the built-in workloads of `namespace`, and on `custom` ones.
+    """Return the RBAC manifests that `prove -n` needs to run `faults` in `namespace`.
 
-    The administrator of the namespace can apply it, unless one of the faults needs access beyond the namespace.
+    They cover all built-in workloads and the `custom` ones. The administrator of the namespace can apply them, unless
+    one of the faults needs access beyond the namespace.
 
     Raises:
         ClusterError: The name is invalid.
@@ -120,6 +125,7 @@ def namespace_manifests(faults: Sequence[Fault], namespace: str, custom: Sequenc
 
 
 def _render(needed: set[Permission], faults: Sequence[Fault], **values: object) -> str:
+    """Render the roles with the `needed` permissions. A Role omits what the ClusterRole already grants."""
     roles: dict[str, dict[tuple[str, str, str], set[str]]] = defaultdict(lambda: defaultdict(set))
     for permission in needed:
         if not permission.namespace or msgspec.structs.replace(permission, namespace="", name="") not in needed:

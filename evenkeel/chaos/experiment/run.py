@@ -31,11 +31,13 @@ _STALLS = (ERRORS[Outcome.SKIPPED], ERRORS[Outcome.UNSEEN])
 
 
 def run(experiment: Experiment, settings: Settings, fault: Fault, *, audits: Audits | None = None) -> Result:
-    """Inject a fault, measure the outages, and undo it. Errors are in the result's verdict and reason.
+    """Inject a fault, measure the outages, and roll the fault back. Errors appear in the result's verdict and reason.
 
-    When this returns, everything is undone, or the result says what is not and the watchdog keeps trying. An
-    experiment that has no verdict because other work starved the machine, or because others changed its target, is run
-    once more. `audits` run before and after it.
+    When this function returns, everything is rolled back. If a rollback has failed, the result says so and the watchdog
+    keeps trying.
+
+    The experiment runs once more if it got no verdict because other work starved the machine, or because somebody else
+    changed its target. `audits` run before and after the experiment.
 
     Raises:
         InternalError: Evenkeel crashed. The fault was rolled back.
@@ -43,19 +45,25 @@ def run(experiment: Experiment, settings: Settings, fault: Fault, *, audits: Aud
     if audits is not None:
         audits.before()
     conclusion, repeatable, hit = _attempt(experiment, settings, fault)
-    first, changes = conclusion.result(), conclusion.record.interference
+    first = conclusion.result()
+    changes = conclusion.record.interference
     disturbance = first.interference or conclusion.record.starvation or _stall(conclusion.record)
-    if repeated := repeatable and bool(disturbance) and first.verdict == UNKNOWN:
+    repeated = repeatable and bool(disturbance) and first.verdict == UNKNOWN
+    if repeated:
         progress.report(f"{disturbance}; trying once more")
         second = _attempt(experiment, settings, fault)[0]
-        conclusion, changes = _choose_attempt(conclusion, second), changes + second.record.interference
+        conclusion = _choose_attempt(conclusion, second)
+        changes = changes + second.record.interference
     if audits is not None and conclusion.record.injected:
         conclusion = conclusion.with_facts(audit=audits.after(hit, {change.subject for change in changes}))
     return replace(conclusion.result(), repeated=repeated)
 
 
 def _stall(record: ExperimentRecord) -> str:
-    """Describe a pause in measuring that has cost a verdict. On a small machine, the cluster itself can cause one."""
+    """Describe a pause in the measurement that has prevented a verdict, or return an empty string.
+
+    This applies only if the cluster's nodes share a machine, where the cluster itself can take the CPU from the prober.
+    """
     if all(check.name != SHARED_MACHINE_CHECK for check in record.checks):
         return ""
     unknown = (target for target in record.targets if target.verdict == UNKNOWN and target.budget_s is not None)
@@ -68,16 +76,24 @@ def _stall(record: ExperimentRecord) -> str:
 
 
 def _choose_attempt(first: Conclusion, second: Conclusion) -> Conclusion:
-    """Return the attempt that counts, with the other's reason as a note."""
+    """Return the attempt whose verdict counts, with the reason of the other attempt as a note.
+
+    The second attempt counts, unless it injected nothing or passed with a different blast radius.
+    """
     starved, repeated = first.result(), second.result()
-    # The first fault may have moved pods apart. A pass would then be that of another, better cluster.
+    # The first fault may have spread the pods over more nodes. A pass would then describe a better cluster than the
+    # user had.
     if repeated.injected is None or (repeated.verdict == PASS and repeated.blast_radius != starved.blast_radius):
         return first.with_note(Check(name="retry", verdict=UNKNOWN, message=repeated.reason, affects_verdict=False))
     return second.with_note(Check(name="first-attempt", verdict=UNKNOWN, message=starved.reason, affects_verdict=False))
 
 
 def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Conclusion, bool, set[str] | None]:
-    """Run the experiment once. Return what it has shown, whether it may run again, and `hit` for the audits."""
+    """Run the experiment once.
+
+    Return its conclusion, whether it is safe to repeat, and what the fault hit, for the audits. The last value has
+    application names and pod UIDs, and is None if the fault is not limited to pods.
+    """
     try:
         experiment_run = preparation.open_run(experiment, settings, fault)
     except (ClusterError, Unreadable, ProfileError, ValueError) as error:
@@ -99,7 +115,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
         block.prepare()
         block.start()
         if not catalogue.is_built_in(fault):
-            block.run_to_end()  # a user's file says itself how long its fault lasts
+            block.run_to_end()  # a user's Chaos Toolkit file defines how long its fault lasts
         block.wait_for_recovery()
     block.verify_recovery()
     conclusion = block.conclusion()

@@ -104,7 +104,11 @@ def experiment_of(fault: Fault) -> Experiment:
 
 
 def without_fault(name: str, settings: Settings, permissions: tuple[Permission, ...] = ()) -> ExperimentRun:
-    """Return the run of a block whose caller causes the disruption, proves it, and waits for the recovery."""
+    """Return a run for a block that injects no fault, such as the block around a load test.
+
+    The caller causes the disruption, proves it and waits for the recovery. `permissions` are those that the caller
+    needs.
+    """
     change = ObservedChange()
     change.id, change.finish = name, None
     change.requirements = Requirements(permissions=permissions)
@@ -150,9 +154,10 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
 
 
 def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: bool = True) -> Plan:
-    """Return what `chosen` would do with `fault`, in a block with or without `probes` of its own.
+    """Return what the experiment `chosen` would do with `fault`, and why it would be refused.
 
-    Raises `ClusterError`, `ProfileError` or `InternalError`.
+    With `probes`, the preflight checks of Evenkeel's own probes run too. Raises `ClusterError`, `ProfileError` or
+    `InternalError`.
     """
     experiment_run = preparation.open_run(chosen, settings, fault)
     experiment_run.context.cluster.dry_run = True

@@ -58,6 +58,7 @@ class Applier:
         return f"{base}/{resource.name}/{quote_name(str(metadata['name']))}"
 
     def _resource(self, base: str, kind: str) -> _Resource:
+        """Return the API resource for `kind` at the path `base`, and wait for it if its CRD was only just applied."""
         for _ in attempts(_DISCOVERY_TIMEOUT_S, every_s=0.25):
             if kind in self._served.get(base, ()):
                 return self._served[base][kind]

@@ -1,4 +1,4 @@
-"""The context of a load test: its namespace, traffic and samplers. Each change's rollback is recorded before it."""
+"""The context through which a load scenario changes the cluster, sends traffic and takes samples."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ class LoadContext:
     The namespace is deleted afterwards by the runner, or by the watchdog if the runner has died.
     """
 
-    cluster: Cluster  # it and `rest` check the watchdog before each change
+    cluster: Cluster  # this object and `rest` check the watchdog before each change
     rest: Rest
     settings: Settings
     profile: Profile
@@ -71,8 +71,8 @@ class LoadContext:
     namespace: str
     variant: str
     record_directory: Path
-    rates: Rates | None = None  # instead of the scenario's own
-    on_baseline: Callable[[], None] = lambda: None  # the variant `probes` calls it when its first requests work
+    rates: Rates | None = None  # the test's request rates, which replace those of the scenario
+    on_baseline: Callable[[], None] = lambda: None  # the variant `probes` calls this when its first requests succeed
     ready_in_prometheus: Series | None = None
     marks: list[TimelineMark] = field(default_factory=list)
     values: dict[str, float] = field(default_factory=dict)

@@ -44,12 +44,15 @@ class Evaluation:
         and the figure fails.
         """
         limit = None if default_limit is None else self.limit(name, default_limit)
-        if never or limit is None:
-            verdict = FAIL if never else PASS
+        if never:
+            verdict = FAIL
+        elif limit is None:
+            verdict = PASS
         elif value is None:
             verdict = UNKNOWN
         else:
-            verdict = PASS if (value >= limit if at_least else value <= limit) else FAIL
+            is_within_limit = value >= limit if at_least else value <= limit
+            verdict = PASS if is_within_limit else FAIL
         self.figures.append(
             LoadMetric(
                 control=self.control,
@@ -75,21 +78,24 @@ class Evaluation:
         prefix: str = "",
         ratio: bool = False,
     ) -> None:
-        """Add the number of failed requests in a period, or their share if `ratio`. The default limit is 0.
+        """Add a figure with the number of failed requests in a period, or with their share if `ratio` is True.
 
-        A request counts when it ends. So give no `end` for the last period, or requests that hang then are left out.
+        The default limit is 0. A request belongs to the period in which it ends. Give no `end` for the last period,
+        because requests that are still hanging at that time would be left out.
         """
         stats = track.stats_between(start, end)
-        value = stats.failed / (stats.requests if ratio else 1) if stats.requests else None
+        divisor = stats.requests if ratio else 1
+        value = stats.failed / divisor if stats.requests else None
         detail = ", ".join(f"{count} × {text}" for text, count in list(stats.errors.items())[:3])
         self.add_figure(name, f"{prefix}{stats.failed} of {stats.requests} requests failed", value, 0, detail=detail)
 
     def add_duration(
         self, name: str, event: str, start: float, at: float | None, objective: float | Waits, kind: str = "recovered"
     ) -> None:
-        """Add the seconds from `start` until an event at `at`. The figure fails if the event never happened (None).
+        """Add a figure with the seconds from `start` until an event at the time `at`, and mark it on the timeline.
 
-        The profile may override `objective`. If it does not, the waits that make up the objective are shown beside it.
+        If `at` is None, the event never happened and the figure fails. `objective` is the default limit, either in
+        seconds or as `Waits` that add up to it. The report lists those waits unless the policy overrides the limit.
         """
         limit = total_s(objective) if isinstance(objective, Mapping) else objective
         detail = describe_sum(objective) if isinstance(objective, Mapping) and self.limit(name, limit) == limit else ""

@@ -14,16 +14,23 @@ from evenkeel.base.result.loads import Generator
 from evenkeel.chaos.clients.traffic.recording import MAX_SATURATED_TIME_FRACTION, is_saturated
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 
-# Of this machine's CPUs. Beside a local cluster, Locust at normal priority sent late from about 10 % on.
+# The share of this machine's CPUs that Locust may use. Beside a local cluster, Locust at normal priority sent its
+# requests late once it needed about 10 %.
 GENERATOR_CPU_SHARE = 0.06
-USUAL_REQUESTS_PER_CORE = 400.0  # a second, each on a new connection, as measured beside the lab
-MAX_UNMEASURED_FRACTION = 0.03  # of the seconds
+USUAL_REQUESTS_PER_CORE = 400.0  # requests a second, each on a new connection, as measured beside the lab
+MAX_UNMEASURED_FRACTION = 0.03  # the share of the seconds in which the relay may have hidden requests
 MAX_UNSENT_S = 1.0
-"""The seconds of peak load that may be missing, because a second counts in full for users that started within it."""
+"""How many seconds' worth of peak load may be missing.
+
+Some is always missing, because the plan counts a whole second of requests for a user that started within that second.
+"""
 
 
 def affordable_rate(machine_cores: float, baseline: Sequence[TrafficStats] = ()) -> float:
-    """Return the requests a second that a machine can send on time, by their cost in `baseline` or else the usual."""
+    """Return the requests a second that a machine with this many cores can send on time.
+
+    The CPU cost of a request is taken from `baseline`, or without one from `USUAL_REQUESTS_PER_CORE`.
+    """
     cpu_s = sum(second.cpu for second in baseline)
     requests_per_core = sum(second.requests for second in baseline) / cpu_s if cpu_s else USUAL_REQUESTS_PER_CORE
     return GENERATOR_CPU_SHARE * machine_cores * requests_per_core
@@ -43,7 +50,7 @@ def summarize(seconds: Sequence[TrafficStats]) -> Generator:
     total = sum_stats(counted)
     return Generator(
         seconds=len(counted),
-        saturated_s=sum(is_saturated(s.cpu, s.timer_lag_s) for s in counted),
+        saturated_s=sum(is_saturated(second.cpu, second.timer_lag_s) for second in counted),
         cpu=round(total.cpu, 3),
         lag_s=round(total.timer_lag_s, 3),
         intended_rps=round(total.planned_requests / len(counted), 1),
@@ -64,8 +71,8 @@ def bottleneck(seconds: Sequence[TrafficStats]) -> str:
         )
     if (unmeasured_s := sum(second.unmeasured > 0 for second in seconds)) > MAX_UNMEASURED_FRACTION * usage.seconds:
         return f"the relay to the Service was slow or interrupted for {unmeasured_s} s: run the test again"
-    intended = sum(s.planned_requests for s in seconds[1:])
-    sent = sum(s.requests + s.unmeasured for s in seconds)
-    if intended - sent > MAX_UNSENT_S * max(s.planned_requests for s in seconds):
+    intended = sum(second.planned_requests for second in seconds[1:])
+    sent = sum(second.requests + second.unmeasured for second in seconds)
+    if intended - sent > MAX_UNSENT_S * max(second.planned_requests for second in seconds):
         return f"the load generator sent only {sent} of {intended:.0f} intended requests: run the test again"
     return ""

@@ -55,7 +55,10 @@ def judge(history: LoadHistory, policy: Profile) -> Load:
 
 
 def _overload(recording: Recording, figures: Sequence[LoadMetric]) -> str:
-    """Say why failures show nothing, if the nodes' machine had no CPU left that further pods could have used."""
+    """Return why failed figures are inconclusive if the nodes' machine was out of CPU, or else an empty string.
+
+    On such a machine, additional pods could not have served more requests.
+    """
     wait = recording.values.get(CPU_WAIT, 0.0)
     if wait <= starvation.MAX_CPU_WAIT or not any(figure.verdict == FAIL for figure in figures):
         return ""
@@ -92,6 +95,7 @@ def request_limit(policy: Profile, control: str) -> OutageLimit:
 
 
 def _unless_starved(figure: LoadMetric, contention: starvation.Contention) -> LoadMetric:
+    """Return `figure`, but as unknown if it missed a time limit by a delay that a lack of CPU can explain."""
     missed_time_limit = figure.verdict == FAIL and figure.unit == "s" and not figure.at_least
     if missed_time_limit and figure.value is not None and contention.explains_delay(figure.value, figure.budget or 0.0):
         return replace(figure, verdict=UNKNOWN, why=f"the machine was starved: {contention}")
@@ -112,6 +116,7 @@ def _user_figures(history: LoadHistory, policy: Profile, control: str) -> Iterat
 
 
 def _request_figures(target: Target, control: str) -> Iterator[LoadMetric]:
+    """Yield the figures of one request of the user's locustfile: its longest outage, and its latency."""
     yield LoadMetric(
         control=control,
         name=f"outage of {target.name}",
@@ -133,7 +138,10 @@ def _request_figures(target: Target, control: str) -> Iterator[LoadMetric]:
 
 
 def _locust_figure(check: Check, control: str) -> LoadMetric:
-    """Only a figure with a limit counts in the verdict, so a Locust that did not keep working gets one."""
+    """Return a figure that says whether the user's Locust kept working.
+
+    If it did not, the figure gets a limit, because only figures with a limit count for the verdict.
+    """
     worked = check.verdict == PASS
     return LoadMetric(
         control=control,

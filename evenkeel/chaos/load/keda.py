@@ -116,7 +116,9 @@ def remove(cluster: Cluster | None, paths: list[str]) -> None:
         for path in paths:
             deletions.callback(rest.delete, path)
         scaled_objects = rest.find(f"{_API}/scaledobjects", ObjectList[Object])
-        for scaled_object in scaled_objects.items if scaled_objects is not None else ():
+        if scaled_objects is None:
+            return
+        for scaled_object in scaled_objects.items:
             path = resource_path("keda.sh/v1alpha1/scaledobjects", scaled_object.namespace, scaled_object.name)
             rest.merge(path, {"metadata": {"finalizers": None}})
             rest.delete(path)

@@ -1,4 +1,4 @@
-"""The blocks of a load test: one around all of it, and one within that for each fault."""
+"""The blocks of a load test: an outer block around the whole scenario, and an inner block for each fault."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class LoadTestError(ClusterError):
 
 @contextmanager
 def around_scenario(block: Block) -> Iterator[None]:
-    """Run a scenario, which makes its own changes and records their rollbacks, and roll everything back.
+    """Run a scenario in `block`, and afterwards roll back the changes whose rollbacks the scenario has recorded.
 
     Raises:
         LoadTestError: The block was refused or not rolled back.
@@ -39,7 +39,10 @@ def around_scenario(block: Block) -> Iterator[None]:
 
 @contextmanager
 def around_fault(run: ExperimentRun) -> Iterator[None]:
-    """Keep a fault in place. The traffic has a schedule, so the scenario waits only for what its next step needs.
+    """Keep a fault in place during a `with` statement of a scenario.
+
+    The block does not wait for a healthy cluster after its rollback. The traffic follows a schedule, so the scenario
+    itself waits only for what its next step needs.
 
     Raises:
         LoadTestError: The fault was refused, stopped, not proven or not rolled back.

@@ -53,7 +53,6 @@ def count_outcomes(operations: Sequence[Operation], stored_keys: Sequence[str]) 
         "retried": sum(operation.attempts > 1 for operation in operations),
         "lost": len(found[LOST]),
         "doubled": len(found[DUPLICATED]),
-        "longest": max(
-            (operation.seconds for operation in acknowledged), default=0.0
-        ),  # seconds, all tries of one together
+        # The seconds that the slowest operation took, with all its attempts.
+        "longest": max((operation.seconds for operation in acknowledged), default=0.0),
     }

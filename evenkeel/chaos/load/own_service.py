@@ -48,8 +48,10 @@ def of_probes(probes: Sequence[Probe], url: str) -> Traffic:
     """Return traffic that sends the probes in turn. Raises `ValueError` if a secret can't be read."""
     requests = [_request(probe) for probe in probes]
     parameters: dict[str, str | bool] = {"requests": json.dumps(requests)}
-    # A connection for each request would cost this machine more than a cheap read costs the service. But a request is
-    # sent again if the server has just closed the connection that it reuses, which must not happen to a write.
+    # Reuse connections for reads, because a new connection for each request would cost this machine more than a cheap
+    # read costs the service.
+    # Writes don't reuse connections. A request is sent again if the server has just closed its connection, and that
+    # must not happen to a write.
     if all(request["method"] in ("GET", "HEAD") for request in requests):
         parameters["reuse"] = True
     return replace(_ONE_USER, user="probes", host=url, parameters=parameters)

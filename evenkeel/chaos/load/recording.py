@@ -24,9 +24,10 @@ from evenkeel.kube.clusters.pressure import CpuUsage
 from evenkeel.kube.prometheus.series import Series
 
 MAX_UNRECORDED_TRAFFIC_S = 2  # seconds that may be missing, because the first and the last are incomplete
-MAX_SAMPLING_GAP_S = 5.0  # between two samples; on a lab that was not overloaded they were at most 1.4 s apart
+MAX_SAMPLING_GAP_S = 5.0  # the longest time between two samples; a lab without overload had at most 1.4 s
 MIN_RECOVERED_S = 10  # a saturated service has a few good seconds in a row by chance
-CPU_WAIT = "cpu-wait"  # among the values: the share of the time in which a process had no CPU, at the peak
+# The key in `Recording.values` for the share of the time at the peak in which processes waited for a CPU.
+CPU_WAIT = "cpu-wait"
 END_OF_TIME = float("inf")
 
 
@@ -56,7 +57,7 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
 
     def seconds_between(self, start: float, end: float) -> list[TrafficStats]:
         """Return the traffic statistics of each second that overlaps the period."""
-        return [s for s in self.seconds if s.t + 1 > start and s.t < end]
+        return [second for second in self.seconds if second.t + 1 > start and second.t < end]
 
     def samples_between(self, start: float = 0.0, end: float = END_OF_TIME) -> list[WorkloadSample]:
         """Return the workload samples in the period that were read without an error."""
@@ -67,12 +68,16 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
         return next((sample.at for sample in self.samples_between(after) if condition(sample)), None)
 
     def latency_recovery_time(self, start: float, end: float, target_s: float) -> float | None:
-        """Return the time from which every second until `end` has no failure and a p95 within `target_s`.
+        """Return the time from which latency stayed normal until `end`, or None if it did not recover.
 
-        A second without a response is not such a second. The result is not before `start`, and is None unless the
-        recovery lasted for `MIN_RECOVERED_S` seconds.
+        A second is normal if it has a response, no failure, and a p95 within `target_s`. The result is never before
+        `start`. A recovery counts only if it lasted for at least `MIN_RECOVERED_S` seconds.
         """
-        good = {s.t for s in self.seconds if not s.failed and (p95 := s.quantile(0.95)) is not None and p95 <= target_s}
+        good = {
+            second.t
+            for second in self.seconds
+            if not second.failed and (p95 := second.quantile(0.95)) is not None and p95 <= target_s
+        }
         since = math.floor(end)
         while since - 1 >= start and since - 1 in good:
             since -= 1
@@ -82,11 +87,11 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
         """Return each change of the desired replica count in the period."""
         samples = self.samples_between(start, end)
         sizes = [sample.desired_replicas for sample in samples if sample.desired_replicas is not None]
-        return [b - a for a, b in pairwise(sizes) if b != a]
+        return [later - earlier for earlier, later in pairwise(sizes) if later != earlier]
 
     def direction_changes(self, start: float) -> int:
         """Return how often the desired replica count changed direction after `start`."""
-        return sum((a > 0) != (b > 0) for a, b in pairwise(self.scaling_steps(start)))
+        return sum((earlier > 0) != (later > 0) for earlier, later in pairwise(self.scaling_steps(start)))
 
     def traffic_gap(self, ended: float = END_OF_TIME) -> str:
         """Return why the traffic record is incomplete, or an empty string if it is complete.
@@ -95,7 +100,7 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
         """
         if self.traffic is None or not self.seconds:
             return ""
-        recorded = {s.t for s in self.seconds}
+        recorded = {second.t for second in self.seconds}
         first = min(recorded)
         last = min(first + self.traffic.duration_s, ended) if self.traffic_ends_at is None else self.traffic_ends_at
         due = range(first, math.floor(last))
@@ -123,7 +128,7 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
 
 
 class Recording(msgspec.Struct, kw_only=True):
-    """What a scenario recorded of its own services."""
+    """The traffic statistics, pod samples and marks that a scenario has recorded for its services."""
 
     tracks: list[ServiceRecording] = []
     marks: list[TimelineMark] = []
@@ -152,7 +157,7 @@ class Recording(msgspec.Struct, kw_only=True):
     @property
     def time_origin(self) -> float:
         """Return the origin of the report's time axis: the start of the load, or else the first recorded time."""
-        times = [float(s.t) for track in self.tracks for s in track.seconds] or [
+        times = [float(second.t) for track in self.tracks for second in track.seconds] or [
             sample.at for track in self.tracks for sample in track.workload_samples
         ]
         return self.mark_time("load") or min(times, default=0.0)

@@ -122,7 +122,8 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     history.cpu_usage.append(cluster.cpu_usage())
     try:
         if not (variant == OWN_SERVICE_VARIANT or cluster.confined_to):  # the block refuses a confined run
-            node_port_url(cluster)  # only our own clusters have one, so no shared database gets a flood of writes
+            # This raises unless Evenkeel created the cluster, so that no shared database gets a flood of writes.
+            node_port_url(cluster)
         with around_scenario(block):
             context = _create_context(block.run, settings, variant)
             context.rates = rates
@@ -152,7 +153,8 @@ def _record(run: ExperimentRun, scenario: LoadScenario, context: LoadContext, hi
         history.began = time.monotonic()
 
     try:
-        if context.variant == PROBES_VARIANT:  # all load is the scenario's own, or the service might never be idle
+        # Start no other traffic, because the service might then never be idle.
+        if context.variant == PROBES_VARIANT:
             context.on_baseline = start_objectives
         else:
             own_traffic.start(run, measurement, lambda: request_limit(run.profile, scenario.controls[0]))

@@ -34,7 +34,7 @@ class PodSample(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str
     ready: bool
-    terminating: bool = msgspec.field(name="leaving")  # it is terminating
+    terminating: bool = msgspec.field(name="leaving")  # it has a deletion timestamp
     revision: str = ""  # pod-template-hash
     cpu: float | None = None  # cores, from the metrics API
 
@@ -58,19 +58,19 @@ class WorkloadSample(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def ready(self) -> int:
         """Return the number of Ready pods."""
-        return sum(p.ready for p in self.pods)
+        return sum(pod.ready for pod in self.pods)
 
     @property
     def total(self) -> int:
         """Return the number of pods that are not terminating and not about to be scaled down."""
         return pods_counted_for_surge(
-            Counter(p.revision for p in self.pods if not p.terminating), self.replicas_by_revision or {}
+            Counter(pod.revision for pod in self.pods if not pod.terminating), self.replicas_by_revision or {}
         )
 
     @property
     def cpu(self) -> float | None:
         """Return the CPU cores that all pods use together, or None without metrics."""
-        known = [p.cpu for p in self.pods if p.cpu is not None]
+        known = [pod.cpu for pod in self.pods if pod.cpu is not None]
         return sum(known) if known else None
 
 

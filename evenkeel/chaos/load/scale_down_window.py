@@ -1,7 +1,8 @@
-"""Shortens an autoscaler's scale-down stabilization window on kind, for as long as a load test waits for it.
+"""Shortens an autoscaler's scale-down stabilization window on kind, while a load test waits for the scale-down.
 
-A flag of the controller manager would not reach an autoscaler with its own `behavior`. It would also stay in effect,
-and remove pods during the tests that follow, when a real cluster keeps them.
+The autoscaler itself is patched, because a flag of the controller manager does not apply to an autoscaler with its own
+`behavior`. A flag would also stay in effect, and remove pods during later tests at times when a real cluster would keep
+them.
 """
 
 from __future__ import annotations
@@ -17,17 +18,21 @@ from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.rest import Rest
 
 SHORT_WINDOW_S = 10
-SKIPPED = "window-skipped"  # the name of the seconds that were not waited for, in a recording and as a figure
+SKIPPED = "window-skipped"  # the name of the value and the figure with the seconds that were skipped
 
 
 @contextmanager
 def shortened(context: LoadContext, subject: Workload) -> Iterator[float]:
-    """Yield by how many seconds the window is shorter during the `with` statement. Raises `RestError`."""
+    """Shorten the window during a `with` statement, and yield the seconds that this saves. Raises `RestError`.
+
+    The result is 0 if the window is short already, or if the cluster is not an environment installed on kind.
+    """
     real_s = round(context.scaling.down.stabilization_window_s)
     if real_s <= SHORT_WINDOW_S or not on_kind.applies(context.settings.cluster, context.settings.environment):
         yield 0
         return
-    path, description = subject.scaler_path, f"restore the scale-down window of {subject}"
+    path = subject.scaler_path
+    description = f"restore the scale-down window of {subject}"
     context.record_rollback(rollback(restore_window, description, context.cluster, {"path": path, "seconds": real_s}))
     _set_window(context.rest, path, SHORT_WINDOW_S)
     yield real_s - SHORT_WINDOW_S
@@ -36,10 +41,10 @@ def shortened(context: LoadContext, subject: Workload) -> Iterator[float]:
 
 @rollback_action("restore-scale-down-window")
 def restore_window(cluster: Cluster, path: str, seconds: int) -> None:
-    """Set the window of the autoscaler at an API path. Raises `RestError`.
+    """Set the scale-down window of the autoscaler at the API path `path` back to `seconds`. Raises `RestError`.
 
-    A default window stays spelled out. Without `behavior`, the controller takes the highest recommendation of the whole
-    window, and would add the pods of the peak again.
+    The window is written explicitly even if it was the default before. Without `behavior`, the controller takes the
+    highest recommendation of the whole window, and would add the pods of the peak again.
 
     Source: Kubernetes, `stabilizeRecommendation` in pkg/controller/podautoscaler.
     """

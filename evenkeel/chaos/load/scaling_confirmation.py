@@ -27,19 +27,25 @@ NOT_CONFIRMED = "no Prometheus with kube-state-metrics or the kubelets' probe me
 
 
 def wait_for_removed_pods(context: LoadContext, subject: Workload) -> None:
-    """Wait until Prometheus no longer counts a removed pod. It does so until the pod has missed several probes."""
+    """Wait until the removed pods have been gone for long enough that Prometheus no longer counts them.
+
+    Prometheus counts a removed pod as Ready until the pod has missed several readiness probes.
+    """
     samples = context.samplers[subject.deployment].samples
     lag_s = SCRAPE_LAG_S + FAILURE_THRESHOLD * context.scaling.readiness_period_s
 
     def are_forgotten() -> bool:
-        recent = [each for each in samples if each.at >= time.monotonic() - lag_s and not each.read_error]
-        return all(len(each.pods) <= (recent[-1].desired_replicas or 0) for each in recent)
+        recent = [sample for sample in samples if sample.at >= time.monotonic() - lag_s and not sample.read_error]
+        return all(len(sample.pods) <= (recent[-1].desired_replicas or 0) for sample in recent)
 
     wait_until(are_forgotten, lag_s + MAX_SHUTDOWN_S)
 
 
 def record(context: LoadContext, subject: Workload, peak_start: float) -> None:
-    """Add the Ready pods that Prometheus saw to the context, if it has them. `peak_start` is monotonic."""
+    """Store in the context how many pods were Ready over time according to Prometheus, if it has that data.
+
+    `peak_start` is the monotonic time at which the peak load began.
+    """
     try:
         prometheus = prometheus_for(context.settings, context.profile, context.cluster)
         if prometheus is None:
@@ -61,7 +67,8 @@ def evaluate(recording: Recording, evaluation: Evaluation, direction: Literal["u
 
     Without data the figure is informational, unless the user named a Prometheus that could not be queried.
     """
-    name, pods = f"prometheus-{direction}", recording.ready_in_prometheus
+    name = f"prometheus-{direction}"
+    pods = recording.ready_in_prometheus
     peak_start, _ = recording.span
     if UNREACHABLE in recording.values:
         advice = "it could not be queried; check --prometheus-url, or `prometheus` in the policy"

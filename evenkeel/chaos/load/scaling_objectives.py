@@ -111,6 +111,7 @@ def _probe_delay_s(container: Container) -> float:
 
 
 def _rules(scaler: HorizontalPodAutoscaler, direction: str, default_window_s: int) -> ScalingRules:
+    """Return the autoscaler's waits for one `direction`, which is "scaleUp" or "scaleDown"."""
     rules = mapping(scaler.spec.behavior, direction)
     periods = [integer(policy, "periodSeconds") for policy in mappings(rules, "policies")]
     window_s = integer(rules, "stabilizationWindowSeconds", default_window_s)
@@ -132,5 +133,8 @@ def _metrics_servers(rest: Rest) -> list[Pod]:
 
 
 def _flag_s(pods: list[Pod], name: str, default_s: float) -> float | None:
-    """Return the longest duration that one of the pods has for a flag, or None without pods."""
+    """Return the longest duration in seconds that the flag `name` has in these pods, or None if there are no pods.
+
+    A pod that does not set the flag counts with `default_s`.
+    """
     return max((duration_s(flags(pod).get(name, "")) or default_s for pod in pods), default=None)

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 OWN_SERVICE_VARIANT = "own"  # the variant that loads the user's own service and creates nothing
-PROBES_VARIANT = "probes"  # the same with the policy's requests, or with the user's locustfile
+PROBES_VARIANT = "probes"  # loads the user's service with the policy's probes or the user's locustfile
 USER_VARIANTS = (OWN_SERVICE_VARIANT, PROBES_VARIANT)
 
 
@@ -30,7 +30,7 @@ class LoadScenario(ABC):
     controls: ClassVar[tuple[str, ...]]
     variants: ClassVar[Mapping[str, str]]  # descriptions by variant name; the first is the default
     estimated_duration_s: ClassVar[int]  # the approximate duration, for `evenkeel explain load`
-    accepts_rates: ClassVar[bool] = False  # whether `run` uses those of its context
+    accepts_rates: ClassVar[bool] = False  # whether `run` uses `LoadContext.rates`
 
     @abstractmethod
     def run(self, context: LoadContext) -> None:

@@ -24,7 +24,7 @@ def to_series(track: ServiceRecording, origin: float) -> Series:
 
 
 def _points(track: ServiceRecording, origin: float) -> list[Point]:
-    seconds = {s.t: s for s in track.seconds}
+    seconds = {stats.t: stats for stats in track.seconds}
     samples = {math.floor(sample.at): sample for sample in track.samples_between()}  # the last one of each second
     recorded_seconds = seconds.keys() | samples.keys()
     points = []
@@ -32,7 +32,7 @@ def _points(track: ServiceRecording, origin: float) -> list[Point]:
         second = seconds.get(t, TrafficStats(t=t))
         sample = samples.get(t)
         p50, p95, p99 = (_rounded(second.quantile(share)) for share in (0.5, 0.95, 0.99))
-        busiest = max((p.cpu for p in sample.pods if p.cpu is not None), default=None) if sample else None
+        busiest = max((pod.cpu for pod in sample.pods if pod.cpu is not None), default=None) if sample else None
         points.append(
             Point(
                 round(t - origin, 2),

@@ -1,4 +1,7 @@
-"""Drives the user's autoscaler: adds Locust's users until it scales up, and removes them once the new pods serve."""
+"""Drives the autoscaler of the user's own service.
+
+Locust's users are increased until the autoscaler scales up, and are reduced again once the new pods serve requests.
+"""
 
 from __future__ import annotations
 
@@ -32,34 +35,39 @@ from evenkeel.kube.snapshot.views.usage import millicores
 from evenkeel.kube.unstructured import parse_time
 from evenkeel.model.simulation.builders.scaling import cpu_targets
 
-# As multiples of the autoscaler's CPU target.
-TOLERATED_USAGE = 1.1  # up to which an autoscaler does nothing
-CLEAR_USAGE = 1.25  # from which it must act
-WANTED_USAGE = 1.4
-REMAINING_USAGE = 0.2  # after the peak; without requests, a pod that stops could cut none
+# CPU usage, as multiples of the autoscaler's CPU target.
+TOLERATED_USAGE = 1.1  # up to this usage, an autoscaler does nothing
+CLEAR_USAGE = 1.25  # from this usage on, the autoscaler must act
+WANTED_USAGE = 1.4  # the usage that the peak load aims for
+REMAINING_USAGE = 0.2  # some load remains after the peak, to show whether stopping pods cut off requests
 
+# The factors by which the number of users may grow in one step.
 MIN_GROWTH = 1.1
 MAX_GROWTH = 10.0
 MAX_GENERATOR_CORES = 0.7  # Locust is one process, and shares its machine with the nodes
-STEPS = 3  # the changes of the replicas that the traffic leaves time for, in each direction
+STEPS = 3  # the test allows time for this many scaling steps in each direction
 POLL_S = 2.0
 CPU_WINDOW_S = 20.0
 WARMUP_S = 6
 START_TIMEOUT_S = 60.0
-SERVING_S = 15.0  # for which all pods must have been Ready at the peak
-SETTLED_S = 20.0  # at the minimum: the removed pods end, Prometheus notices, and the autoscaler decides again
-FAILED_BELOW_TARGET = "failed-below-target"  # the requests that failed at the rates that were too low
+SERVING_S = 15.0  # all pods must have been Ready for this long before the peak ends
+# The time to stay at the minimum replicas, in which the removed pods end, Prometheus notices that, and the autoscaler
+# decides again.
+SETTLED_S = 20.0
+FAILED_BELOW_TARGET = "failed-below-target"  # the figure for requests that failed before the peak load
 
 
 class Surge:
     """One rise and fall of the load on a Deployment that `context` samples. Locust runs until the context stops.
 
     Raises:
-        NotApplicableError: Requests can't drive its autoscaler.
+        NotApplicableError: The Deployment's autoscaler can't be driven by requests.
     """
 
     def __init__(self, context: LoadContext, subject: Workload, latency_target_s: float) -> None:
-        self._context, self._subject, self._latency_target_s = context, subject, latency_target_s
+        self._context = context
+        self._subject = subject
+        self._latency_target_s = latency_target_s
         scaler = context.rest.get(subject.scaler_path, HorizontalPodAutoscaler)
         self._deployment = context.rest.get(subject.deployment_path, Deployment)
         self._targets = dict(cpu_targets(scaler, self._deployment.spec.template.spec))
@@ -90,6 +98,10 @@ class Surge:
         return peak_start
 
     def _reach_target(self) -> tuple[RunningTraffic, float]:
+        """Try each kind of traffic until one raises the CPU usage above the autoscaler's target.
+
+        Return the running Locust and the monotonic time at which the peak began.
+        """
         context = self._context
         candidates = list(own_service.candidates(context, self._deployment))
         if not candidates:
@@ -111,6 +123,7 @@ class Surge:
             shortfalls.append(f"{locust.level} used only {self._usage() or 0:.0%} of the CPU target")
             locust.stop()
         failures = context.values[FAILED_BELOW_TARGET]
+        # If only the locustfile was tried and nothing failed, it may simply never call this Deployment.
         is_unrelated = candidates[0].locustfile is not None and not failures
         raise (NotApplicableError if is_unrelated else LoadTestError)(
             f"{' and '.join(shortfalls)}, and {failures:g} requests failed; "
@@ -118,14 +131,16 @@ class Surge:
         )
 
     def _wait_until_idle(self) -> None:
+        """Wait until the CPU usage is low, the Deployment is at its minimum, and the removed pods are gone."""
         progress.report(f"waiting until {self._subject} is idle")
         # Without metrics, the test shows that the autoscaler does not react.
         _wait(lambda: (usage := self._usage()) is not None and usage < TOLERATED_USAGE, 2 * self._decision_s)
-        if self._has_scaled():  # by the start of its pods, or by the test of another autoscaler
+        if self._has_scaled():  # because its pods were starting, or because another autoscaler was tested
             self._wait_for_minimum()
         scaling_confirmation.wait_for_removed_pods(self._context, self._subject)
 
     def _start(self, traffic: Traffic) -> RunningTraffic:
+        """Start `traffic` with one user, and wait until its requests succeed. Raises `LoadTestError` otherwise."""
         locust = self._context.start_traffic(self._subject.deployment, traffic)
 
         def works() -> bool:
@@ -138,7 +153,10 @@ class Surge:
         return locust
 
     def _add_users(self, locust: RunningTraffic) -> float | None:
-        """Return when the load reached a level at which the autoscaler must act, or None if Locust can't get there."""
+        """Add users in steps until the load is so high that the autoscaler must act.
+
+        Return the monotonic time of the last step, or None if Locust can't produce that much load.
+        """
         if self._has_scaled():
             raise LoadTestError(f"{self._subject} is above its minimum without load; raise its CPU requests")
         users: int | None = self._first_users(locust)
@@ -154,7 +172,11 @@ class Surge:
         return None
 
     def _first_users(self, locust: RunningTraffic) -> int:
-        """A request rarely uses more CPU time than it lasts, so its latency gives a rate that is no overload."""
+        """Return the number of users for the first step. A locustfile starts with its configured number.
+
+        For probes, the number is estimated from their latency. A request rarely uses more CPU time than it lasts, so
+        this estimate does not overload the service.
+        """
         if locust.traffic.locustfile is not None:
             return locust.traffic.locustfile.users
         wanted_cores = WANTED_USAGE * self._minimum * min(self._targets.values()) / 1000
@@ -162,13 +184,15 @@ class Surge:
         return max(2, min(round(rate), MAX_LOCUST_USERS // 4))
 
     def _remaining_users(self, locust: RunningTraffic) -> int:
+        """Return the number of users after the peak, which is low enough for the minimum number of replicas."""
         usage_at_minimum = (self._usage() or 0.0) * self._latest().ready / self._minimum
         return max(1, math.floor(locust.users * REMAINING_USAGE / max(usage_at_minimum, WANTED_USAGE)))
 
     def _wait_for_decision(self) -> float | None:
-        """Wait until the autoscaler acts, or until metrics of the new load show that it won't. Return the usage.
+        """Wait until the autoscaler acts, or until the metrics of the new load show that it won't.
 
-        That is the mean of all readings, because one may be off by a third, and too much load saturates the machine.
+        Return the CPU usage as a multiple of the target, or None without metrics. The usage is the mean of all
+        readings, because a single reading may be off by a third, and too much load would saturate the machine.
         """
         since = time.time() + POLL_S  # when the new users run
         readings = []
@@ -180,7 +204,10 @@ class Surge:
         return fmean(readings) if readings else self._usage()
 
     def _hold(self, locust: RunningTraffic, peak_start: float) -> float:
-        """Wait until the new pods serve with a normal latency, or should have. Return when the peak ends."""
+        """Keep the peak load until the new pods serve with a normal latency, or until the time for that has run out.
+
+        Return the monotonic time at which the peak ends.
+        """
         deadline = peak_start + total_s(self._context.scaling.until_ready(STEPS)) + SERVING_S
         reading = self._context.cluster.cpu_usage()
         for _ in attempts(deadline - time.monotonic(), POLL_S):
@@ -195,14 +222,20 @@ class Surge:
         return time.monotonic()
 
     def _record_cpu_wait(self, earlier: CpuUsage) -> CpuUsage | None:
-        """Keep the longest wait for the CPUs that the nodes share, and return the new reading."""
+        """Record how much processes have waited for a CPU since `earlier`, if that is the highest share so far.
+
+        Return the new reading of the CPU counters.
+        """
         values, reading = self._context.values, self._context.cluster.cpu_usage()
         wait = starvation.cpu_wait_since([earlier, reading], earlier.sampled_at)
         values[CPU_WAIT] = max(wait, values.get(CPU_WAIT, 0.0))
         return reading
 
     def _wait_for_minimum(self) -> float:
-        """Wait until the service has scaled down, or should have. Return the seconds that a shorter window saved."""
+        """Wait until the service has scaled down to its minimum, or until the time for that has run out.
+
+        Return the seconds that were saved by shortening the scale-down window.
+        """
         scaling, since = self._context.scaling, time.monotonic()
         with scale_down_window.shortened(self._context, self._subject) as skipped_s:
             within_s = total_s(scaling.until_decision(scaling.down, STEPS)) - skipped_s + SETTLED_S
@@ -210,7 +243,10 @@ class Surge:
         return skipped_s
 
     def _usage(self, since: float = 0.0) -> float | None:
-        """Return the CPU usage of the Ready pods as a multiple of the target, if all was measured after a Unix time."""
+        """Return the CPU usage of the Ready pods as a multiple of the autoscaler's target.
+
+        Return None if there are no metrics, or if the metrics of any pod cover time before the Unix time `since`.
+        """
         ready = {pod.name for pod in self._latest().pods if pod.ready and not pod.terminating}
         pods = []
         with suppress(RestError):
@@ -223,9 +259,11 @@ class Surge:
 
     @property
     def _decision_s(self) -> float:
+        """The seconds that the autoscaler may take to react to a higher load."""
         return total_s(self._context.scaling.until_decision(self._context.scaling.up))
 
     def _latest(self) -> WorkloadSample:
+        """Return the latest sample of the Deployment that was read without an error."""
         return next((sample for sample in reversed(self._samples) if not sample.read_error), WorkloadSample(at=0.0))
 
     def _has_scaled(self) -> bool:
@@ -237,6 +275,7 @@ class _TimedPodMetrics(PodMetrics):
 
     @property
     def measured_since(self) -> float:
+        """The Unix time at which the window of these metrics began, or 0 if it is unknown."""
         end = parse_time(self.timestamp)
         return end.timestamp() - (duration_s(self.window) or 0.0) if end else 0.0
 
@@ -247,7 +286,11 @@ class _TimedPodMetrics(PodMetrics):
 
 
 def next_users(users: int, usage: float, generator_cores: float) -> int | None:
-    """Return the users to try after `users` have caused `usage` times the target, or None if Locust is at its limit."""
+    """Return the number of users for the next step, or None if Locust can't add enough users.
+
+    `usage` is the CPU usage that `users` have caused, as a multiple of the target. `generator_cores` is the CPU that
+    Locust used for them. The growth aims for `WANTED_USAGE`, and is limited by `MAX_GROWTH` and `MAX_GENERATOR_CORES`.
+    """
     growth = 1 / max(1 / MAX_GROWTH, usage / WANTED_USAGE, generator_cores / MAX_GENERATOR_CORES)
     more = min(MAX_LOCUST_USERS, math.ceil(users * growth))
     return more if more >= users * MIN_GROWTH else None
@@ -261,10 +304,12 @@ def has_settled(samples: Sequence[WorkloadSample], peak_end: float, minimum: int
 
 
 def _wait(condition: Callable[[], bool], within_s: float) -> bool:
+    """Poll `condition` for up to `within_s` seconds, and return whether it became true."""
     return any(condition() for _ in attempts(within_s, POLL_S))
 
 
 def _recent(locust: RunningTraffic) -> TrafficStats:
+    """Return the summed statistics of Locust's last `WARMUP_S` seconds."""
     return sum_stats(locust.seconds()[-WARMUP_S:])
 
 

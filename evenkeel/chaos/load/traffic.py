@@ -29,7 +29,7 @@ LOADTESTS_DIRECTORY = content.folder("loadtests")
 MAX_DURATION_S = 900.0
 MAX_RATE = 2000.0
 NICENESS = -10
-STEERED = "steered"  # in the place of a shape: one user, until `RunningTraffic.set_users` changes that
+STEERED = "steered"  # a value for `shape`: Locust starts one user, and `RunningTraffic.set_users` changes that
 
 Rates = tuple[float, float]  # requests a second, outside the peak and during it
 
@@ -57,7 +57,7 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
     locustfile: fields.Traffic | None = None  # the user's own instead of `user`; its users have no fixed rate
 
     def __repr__(self) -> str:
-        """Tracebacks show arguments, and the parameters may hold secrets."""
+        """Leave out the parameters, because they may hold secrets and tracebacks show arguments."""
         return f"Traffic(user={self.user!r}, shape={self.shape!r})"
 
     @property
@@ -111,7 +111,7 @@ class RunningTraffic:
     def __init__(self, traffic: Traffic) -> None:
         self.traffic = traffic
         self.failure = ""  # how Locust had failed when it was stopped
-        self._stopped_at = math.inf  # if that was before Locust ended
+        self._stopped_at = math.inf  # when `stop` was called, if Locust was still running then
         self.users = 1
         if traffic.locustfile is None:
             file = f"{LOADTESTS_DIRECTORY}/users/{traffic.user}.py"
@@ -188,7 +188,10 @@ class RunningTraffic:
 
 
 def _raise_priority(pid: int) -> None:
-    """Beside a busy lab, an ordinary process gets a tenth of a core, and sends late. Only root can change that."""
+    """Raise the scheduling priority of the Locust process. This works only as root, and otherwise does nothing.
+
+    Beside a busy lab, a process with normal priority gets a tenth of a core, and sends its requests late.
+    """
     with suppress(OSError):
         os.setpriority(os.PRIO_PROCESS, pid, NICENESS)
         Path(f"/proc/{pid}/autogroup").write_text(str(NICENESS))  # Linux may share the CPUs by session

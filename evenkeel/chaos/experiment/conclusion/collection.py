@@ -1,4 +1,4 @@
-"""Reads the probers and the observer at the end of a run, and freezes what they have measured."""
+"""Copies what the probers and the observer have measured into a `History`, which no longer changes."""
 
 from __future__ import annotations
 
@@ -59,10 +59,13 @@ def of_block(run: ExperimentRun, measurement: Measurement) -> History:
 
 
 def collect(run: ExperimentRun, measurement: Measurement) -> History:
-    """Return the history of an injected fault with its probes. Call this once: it adds to `run.problems`."""
+    """Return the history of an injected fault, including its probes.
+
+    Call this only once for a run, because it appends to `run.problems`.
+    """
     if lapse := access.describe_lapse(run.context.rest, run.times.injected):
         run.problems.insert(0, lapse)
-        run.cut_short = True  # a step that was not seen may have happened meanwhile
+        run.cut_short = True  # a step of the recovery may have happened while the API could not be read
     probes = _probes(run, measurement)
     history = of_block(run, measurement)
     checks = tuple(_live_checks(run, measurement))
@@ -78,6 +81,8 @@ def collect(run: ExperimentRun, measurement: Measurement) -> History:
 
 
 def _describe(run: ExperimentRun) -> Result:
+    """Return the descriptive part of the run's result: names, timestamps and proof, but no verdict yet."""
+
     def text(at: float) -> str | None:
         return None if at == NEVER else run.clock.format_timestamp(at)
 
@@ -111,6 +116,7 @@ def _describe(run: ExperimentRun) -> Result:
 
 
 def _record(run: ExperimentRun) -> ExperimentRecord:
+    """Return the facts about the run from which its verdict is decided."""
     injected = run.times.injected < NEVER
     return ExperimentRecord(
         not_applicable=run.not_applicable,
@@ -130,6 +136,7 @@ def _record(run: ExperimentRun) -> ExperimentRecord:
 
 
 def _stop(run: ExperimentRun) -> Stop | None:
+    """Return which stop condition triggered and when, or None if none did."""
     trigger = run.trigger
     if trigger is None:
         return None
@@ -138,7 +145,10 @@ def _stop(run: ExperimentRun) -> Stop | None:
 
 
 def _live_checks(run: ExperimentRun, measurement: Measurement) -> list[Check]:
-    """Return the checks that need the cluster, of which a history has only the outcome."""
+    """Return the results of the checks that need access to the cluster.
+
+    A history stores only the results of these checks, because they can't be evaluated again later.
+    """
     observed = observations.fault_checks(run)
     checks = [*run.checks, *(recoveries.allow_for_early_end(observed) if run.cut_short else observed)]
     if unmatched := measurement.profile_probes.unmatched_services:
@@ -160,6 +170,7 @@ def _cluster_events(run: ExperimentRun, measurement: Measurement) -> ClusterEven
 
 
 def _probes(run: ExperimentRun, measurement: Measurement) -> Probes:
+    """Return the recordings of the prober and the probe pods. Problems of the prober go to `run.problems`."""
     outside = None
     try:
         outside = measurement.active_prober.recording()

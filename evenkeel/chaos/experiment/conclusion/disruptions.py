@@ -1,4 +1,8 @@
-"""Turns an observation into the experiments of run.json: one for each disruption, and one for the rest of the time."""
+"""Turns an observation (`--during`) into entries of `experiments[]` in run.json.
+
+Each disruption, such as a drain or a rollout, gets one entry with the outages that it caused. A last entry covers the
+rest of the time.
+"""
 
 from __future__ import annotations
 
@@ -41,18 +45,24 @@ Group = tuple[Disruption, ...]
 
 @dataclass(frozen=True)
 class Subject:
-    """One request to one service. `needs` are the services that it depends on, directly or not."""
+    """One request that is sent repeatedly to one service.
+
+    `needs` are the services that this service depends on, directly or indirectly.
+    """
 
     row: Row
     target: config.Target
     needs: frozenset[str] = frozenset()
-    inside: bool = False  # probe pods send it, and not this machine
-    other_ports: tuple[int, ...] = ()  # those of its Service that a health check leaves out
+    inside: bool = False  # True if probe pods send the request, and False if this machine does
+    other_ports: tuple[int, ...] = ()  # the ports of the Service that the health check does not cover
     names: ServiceNames | None = None
 
 
 class Observation(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.observation/v1"):
-    """The history of `--during`. `series` has the outages of each of `subjects`, by the name of its target."""
+    """The history of a run with `--during`.
+
+    `series` has the outages of each of the `subjects`, keyed by the name of the subject's target.
+    """
 
     period: Interval
     subjects: Sequence[Subject]
@@ -65,7 +75,7 @@ class Observation(Struct, frozen=True, kw_only=True, tag_field="format", tag="ev
     readings: Mapping[str, objectives.Reading] = {}  # by the query of an objective
     checks: Sequence[Check] = ()
     unprobed: Sequence[str] = ()
-    continuous: bool = True  # false: the samples may lack a period without showing it
+    continuous: bool = True  # False if the samples may have a gap that they don't show
 
     def with_policy(self, policy: Profile) -> Observation:
         """Return a copy with the limits of another policy."""
@@ -83,7 +93,11 @@ def period_of(disruption: Disruption) -> Interval:
 
 
 def results(observation: Observation) -> list[Result]:
-    """Return the disruptions that concern an observed service in the order of their start, and last `REMAINDER`."""
+    """Return one result for each disruption that concerns an observed service, sorted by start time.
+
+    Disruptions that caused an outage together share one result. The last result is `REMAINDER`.
+    """
+    # The outages of each target, grouped by the disruptions that caused them. The empty group means "no known cause".
     groups: dict[Group, dict[str, list[Window]]] = defaultdict(dict)
     for subject in observation.subjects:
         name = subject.target.name
@@ -104,19 +118,28 @@ def results(observation: Observation) -> list[Result]:
 
 
 def _severity(result: Result) -> tuple[bool, bool, float]:
+    """Return a sort key by which failed results rank above unknown ones, and longer outages above shorter ones."""
     return result.verdict is FAIL, result.verdict is UNKNOWN, max(target.affected_s for target in result.targets)
 
 
 def _disruption(observation: Observation, group: Group, windows: Mapping[str, Sequence[Window]]) -> Result:
+    """Return the judged result for one disruption, or for a `group` of disruptions that caused outages together.
+
+    `windows` has the outages that the group caused, by the name of the target.
+    """
     first = group[0]
     if len(group) == 1:
         scenarios = first.kind.scenarios
-    else:  # the drains of several nodes at once are no case of the drain of one
-        scenarios = [Scenario.UPGRADE] if all(Scenario.UPGRADE in each.kind.scenarios for each in group) else []
+    elif all(Scenario.UPGRADE in disruption.kind.scenarios for disruption in group):
+        # The limit for the drain of one node does not apply to the drains of several nodes at once.
+        scenarios = [Scenario.UPGRADE]
+    else:
+        scenarios = []
     whole = observation.period
-    spans = [*map(period_of, group), *(window for each in windows.values() for window in each)]
+    spans = [*map(period_of, group), *(window for outages in windows.values() for window in outages)]
     period = Interval(max(whole.start, min(span.start for span in spans)), max(span.end for span in spans))
-    start = max(whole.start, min(each.start for each in group))
+    start = max(whole.start, min(disruption.start for disruption in group))
+    # A single drain or rollout that was observed completely counts as a test of the services that it hit.
     is_single_test = len(group) == 1 and scenarios[0] in (Scenario.DRAIN, Scenario.ROLLOUT)
     tested = set()
     if is_single_test and observation.continuous and period.end <= whole.end:
@@ -127,20 +150,22 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
         if own is None:
             continue
         others = _other_windows(observation.series[subject.target.name], own)
-        if overlap(others, period.start, period.end):  # this disruption may have had a part in them
+        # Outages with another cause overlap this period. This disruption may have contributed to them, so it does not
+        # count as a test of the service.
+        if overlap(others, period.start, period.end):
             tested.discard(subject.row.name)
             if not own:
                 continue
         limit = observed_limit(observation.policy, subject.row, scenarios)
         targets.append(_target(observation, subject, own, period, start, limit))
     rows = [observation.rows[name] for name in sorted(tested) if name in observation.rows]
-    pods = list(dict.fromkeys(loss.pod for each in group for loss in each.losses))
-    title = join_truncated([str(each) for each in group], 4, " and ")
+    pods = list(dict.fromkeys(loss.pod for disruption in group for loss in disruption.losses))
+    title = join_truncated([str(disruption) for disruption in group], 4, " and ")
     result = Result(
         name=first.kind.value if len(group) == 1 else "several-at-once",
         fault=SCENARIOS[scenarios[0]].fault if is_single_test else "",
         title=title[0].upper() + title[1:],
-        target=join_truncated([each.target for each in group], 4),
+        target=join_truncated([disruption.target for disruption in group], 4),
         variant="observed",
         observed=scenarios,
         application=rows[0].workloads[0] if first.kind is Kind.ROLLOUT and rows and rows[0].workloads else "",
@@ -158,6 +183,7 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
 
 
 def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]) -> Result:
+    """Return the result with the outages that have no known cause, and with the checks of the whole observation."""
     period = observation.period
     targets = []
     for subject in observation.subjects:
@@ -185,6 +211,7 @@ def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]
 
 
 def _other_windows(series: Series, own: Sequence[Window]) -> list[Window]:
+    """Return the outages of `series` that are not among `own`."""
     starts = {window.start for window in own}
     return [window for window in series.windows if window.start not in starts]
 
@@ -199,6 +226,11 @@ def _target(
     *,
     whole: bool = False,
 ) -> Target:
+    """Judge the outages `windows` of one subject during `period` against `limit`.
+
+    The result's timeline counts from the time `zero`. `whole` says that the period is the entire observation. If data
+    of the period had to be dropped, a result that would not fail becomes unknown.
+    """
     series = observation.series[subject.target.name]
     buckets = series.timeline(period, zero, _other_windows(series, windows))
     requests = series.requests if whole else sum(bucket.ok + bucket.failed for bucket in buckets)
@@ -220,9 +252,12 @@ def _target(
 
 
 def observed_limit(profile: Profile, row: Row, scenarios: Sequence[Scenario]) -> OutageLimit:
-    """Return the limit of the closest of the scenarios that has one. No tier excuses an outage without a scenario.
+    """Return the outage limit of the first of `scenarios` that has one for this service.
 
-    A cell has no limit if its estimate is beyond what a manifest can change. That does not excuse a real outage.
+    Without a scenario, the outage has no known cause, and the service must survive it whatever its tier is.
+
+    The limit comes from the scenario's cell in the failure matrix. A cell has no limit if its estimate depends on
+    something that a manifest can't change. That does not excuse a real outage, so the policy's limit applies then.
     """
     service = ServiceClass(row.tier, row.probed_as)
     if not scenarios:
@@ -233,14 +268,16 @@ def observed_limit(profile: Profile, row: Row, scenarios: Sequence[Scenario]) ->
 
 
 def _judged(result: Result) -> Result:
-    # Of a fault, a target without a limit is only shown. Here it is a service that the user has chosen.
-    unlimited = [each for each in result.targets if each.budget_s is None and each.requests]
+    """Return `result` with the verdict that follows from its targets and checks."""
+    # For an injected fault, a target without a limit is only informational. Here the user has chosen the service, so an
+    # unknown verdict on it still counts.
+    unlimited = [target for target in result.targets if target.budget_s is None and target.requests]
     record = ExperimentRecord(
         injected=True,
         proven=True,
         healthy=True,  # the checks say what had not settled
         needs_limit=False,
-        problems=tuple(f"{each.name}: {each.reason}" for each in unlimited if each.verdict is UNKNOWN),
+        problems=tuple(f"{target.name}: {target.reason}" for target in unlimited if target.verdict is UNKNOWN),
         targets=tuple(result.targets),
         checks=tuple(result.checks),
     )

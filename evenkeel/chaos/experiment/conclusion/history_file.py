@@ -1,4 +1,8 @@
-"""Saves and loads a history. The file is JSON with the words Infinity and NaN, and gzip's checksum shows any damage."""
+"""Saves and loads the history of a fault or a load test.
+
+The file is gzipped JSON, which may contain the non-standard values Infinity and NaN. The checksum of gzip reveals any
+damage.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +33,10 @@ class HistoryError(Exception):
 
 
 def save(history: msgspec.Struct, path: Path) -> None:
-    """Write a history that only the user can read. Raises `HistoryError`, also if it has more than `MAX_MIB`."""
+    """Write a history to a file that only the user can read.
+
+    Raises `HistoryError` if the file can't be written, or if the history is larger than `MAX_MIB`.
+    """
     content = json.dumps(_without_messages(msgspec.to_builtins(history)), separators=(",", ":")).encode()
     if len(content) > MAX_MIB * MIB:
         raise HistoryError(f"{path} would be larger than {MAX_MIB} MiB; send fewer requests")
@@ -41,7 +48,7 @@ def save(history: msgspec.Struct, path: Path) -> None:
 
 
 def _without_messages(value: Any) -> Any:
-    """Keep only the type of each call's error and of a test's failure."""
+    """Return a copy of the JSON `value` in which errors of calls and of the test keep their type but no message."""
     if isinstance(value, list | tuple):
         return list(map(_without_messages, value)) if value and isinstance(value[0], dict | list | tuple) else value
     if not isinstance(value, dict):
@@ -55,7 +62,10 @@ def _without_messages(value: Any) -> Any:
 
 
 def load(path: Path, kind: Any = History) -> Any:
-    """Read a history of a type, or of a union. Raises `HistoryError` if it is missing, damaged or of another type."""
+    """Read a history of the type `kind`, which may be a union of types.
+
+    Raises `HistoryError` if the file is missing, damaged or of another type.
+    """
     try:
         with bounded_file.open_regular_file(path) as file, gzip.open(file) as unpacked:
             content = unpacked.read(MAX_MIB * MIB + 1)
@@ -71,7 +81,10 @@ def load(path: Path, kind: Any = History) -> Any:
 
 
 def keep(history: msgspec.Struct, conclusion: Conclusion, directory: str, name: str) -> Conclusion:
-    """Save a history in the run's directory, if there is one. Return `conclusion` with its file, or with the error."""
+    """Save a history in `directory`, and return `conclusion` with the name of the file.
+
+    If saving fails, the conclusion gets a note instead. If `directory` is empty, nothing is saved.
+    """
     if not directory:
         return conclusion
     try:

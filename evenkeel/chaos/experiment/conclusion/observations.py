@@ -1,4 +1,4 @@
-"""Runs a fault's own checks on what the observer has seen. They may also read the cluster."""
+"""Runs a fault's own checks on what the observer has seen. These checks may also read from the cluster."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ from evenkeel.kube.clusters.cluster import ClusterError
 
 
 def fault_checks(run: ExperimentRun) -> list[Check]:
-    """Return the fault's own checks. If polling had gaps, passes become unknown and failures remain."""
+    """Return the results of the fault's own checks.
+
+    If the observer's polling had gaps, a check that passed becomes unknown. A failed check stays failed.
+    """
     return [result for check in by_type(run.fault.checks, During) for result in _evaluate(run, check)]
 
 

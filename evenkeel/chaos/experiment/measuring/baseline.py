@@ -1,4 +1,7 @@
-"""The baseline: a time before the fault in which no probe failed. Without it a failure can't be blamed on the fault."""
+"""Waits for the baseline, which is a period before the fault in which no probe fails.
+
+Without a baseline, a failed probe can't be attributed to the fault.
+"""
 
 from __future__ import annotations
 
@@ -29,12 +32,12 @@ class NotMeasuredError(Exception):
 
 @dataclass(frozen=True)
 class Baseline:
-    """The probes that must succeed: those of `prober`, and those of the probe pods that `clients` returns."""
+    """Finds the baseline in the samples of `prober` and of the probe pods that the function `clients` returns."""
 
     clock: Clock
     prober: Prober | None
     clients: Callable[[], Sequence[Client]]
-    max_age_s: float  # of the newest sample
+    max_age_s: float  # the newest sample of each target may be at most this old
 
     def wait(self, length_s: float, timeout_s: float) -> float:
         """Wait until no probe has failed for `length_s` seconds, and return the monotonic time since which none has.
@@ -71,6 +74,7 @@ class Baseline:
         return Interval(since, until) if self.clock.now() - until <= self.max_age_s else None
 
     def _explanation(self) -> str:
+        """Describe which probes failed, with advice if a NetworkPolicy may be the cause."""
         details = [] if self.prober is None else _failing(self.prober.recording())
         advice = ""
         for client in self.clients():
@@ -87,13 +91,17 @@ def establish(run: ExperimentRun, measurement: Measurement) -> None:
 
 
 def reestablish_if_broken(run: ExperimentRun, measurement: Measurement) -> None:
-    """If the experiment's own preparation ended the baseline, wait for the next one. Raises `NotMeasuredError`."""
+    """Wait for a new baseline if a probe has failed since the first one. Raises `NotMeasuredError`.
+
+    The experiment's own preparation can make probes fail.
+    """
     interval = _of(run, measurement).current()
     if measurement.active_prober.ended_early or interval is None or interval.start > measurement.steady_since:
         establish(run, measurement)
 
 
 def _of(run: ExperimentRun, measurement: Measurement) -> Baseline:
+    """Return the `Baseline` for the prober and the probe pods of a measurement."""
     probes = (*measurement.profile_probes.inside, *measurement.profile_probes.outside, *measurement.pages.targets)
     # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
     max_age_s = max([MAX_SAMPLE_AGE_S, *(probe.timeout_s for probe in probes)])
@@ -101,6 +109,7 @@ def _of(run: ExperimentRun, measurement: Measurement) -> Baseline:
 
 
 def _network_advice(client: Client) -> str:
+    """Return a sentence about NetworkPolicies if they may block this probe pod, or else an empty string."""
     namespace = client.placement.namespace
     with suppress(RestError):
         if client.blocked_servers(obstacles := client.obstacles()):
@@ -114,6 +123,7 @@ def _never_responded(samples: Sequence[Sample]) -> bool:
 
 
 def _failing(recording: Recording) -> list[str]:
+    """Return a description of each target in `recording` whose probes failed or can't be evaluated."""
     return [
         f"{name} {failures}" for name, samples in recording.samples.items() if (failures := _describe_failures(samples))
     ]

@@ -28,7 +28,8 @@ from evenkeel.kube.rest import RestError
 logger = logging.getLogger("evenkeel.experiments")
 
 PROBE_POD_COUNT = 2  # on different nodes, in case the fault unexpectedly takes one down
-WARM_UP_S = 20.0  # for which `GET /` may fail before a health check takes its place; each fault waits again
+# For how long `GET /` may fail before a health check is used instead. Each fault waits this long again.
+WARM_UP_S = 20.0
 NO_NODE_MESSAGE = (
     "the policy's probes can't be sent from inside the cluster: "
     "no node that this fault leaves running can run a probe pod; give them a `url`"
@@ -36,10 +37,10 @@ NO_NODE_MESSAGE = (
 
 
 def check(run: ExperimentRun, measurement: Measurement) -> None:
-    """Check that the clients can send the policy's probes.
+    """Check that probe pods can send the policy's probes.
 
     Raises:
-        ProbeError: There are too many, no node is left for a client, or --app-expect can't be used.
+        ProbeError: There are too many probes, no node is left for a probe pod, or --app-expect can't be used.
         RestError: Nodes or Services can't be read.
     """
     if len(_expected_text(run).encode()) > inside.MAX_EXPECTED_BYTES:
@@ -75,7 +76,10 @@ def build_prober(run: ExperimentRun) -> None:
 
 
 def possible_pages(run: ExperimentRun, measurement: Measurement) -> list[Target]:
-    """Return `GET /` to the applications for which the user has defined no request. Raises `RestError`."""
+    """Return a `GET /` request for each application without a request that the user has defined.
+
+    Raises `RestError` if the Services can't be read.
+    """
     context, probes = run.context, measurement.profile_probes
     defined = (*probes.inside, *probes.outside, *user_probes.from_options(context, run.settings))
     covered = {target.application for target in defined} | ({context.app} if _expected_text(run) else set())
@@ -93,7 +97,11 @@ def try_pages(run: ExperimentRun, measurement: Measurement) -> None:
 
 
 def planned_targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
-    """Return the policy's probes, and the default ones of each application that has none from inside."""
+    """Return the requests that the probe pods will send.
+
+    These are the policy's in-cluster probes, the `GET /` requests that worked, and the default probes of each
+    application for which the policy has no in-cluster probe.
+    """
     context = run.context
     targets = {target.name: target for target in measurement.profile_probes.inside}
     covered = {target.application for target in targets.values()}
@@ -107,7 +115,11 @@ def planned_targets(run: ExperimentRun, measurement: Measurement) -> list[Target
 
 
 def _beside_traffic(target: Target) -> Target:
-    """Three clients at the full rate could overload the pods that a fault leaves, and the fault would be blamed."""
+    """Return an HTTP probe of the application at half its rate, and any other probe unchanged.
+
+    Together with other clients, probes at the full rate could overload the pods that survive the fault. The fault would
+    then be blamed for the failures.
+    """
     return service_requests.at_half_rate(target) if target.kind == "app" and target.protocol == "http" else target
 
 
@@ -156,7 +168,10 @@ def affected_nodes(fault: Fault, victim: Victim) -> frozenset[str]:
 
 
 def _nodes(run: ExperimentRun) -> tuple[frozenset[str], str]:
-    """Return the nodes to avoid, and the preferred node for a probe pod: the victim's, if the fault spares it."""
+    """Return the nodes that probe pods must avoid, and the preferred node for a probe pod.
+
+    The preferred node is the victim's node if the fault does not affect that node, and otherwise an empty string.
+    """
     try:
         victim = run.fault.select(run.context, run.experiment.target)
     except ClusterError as error:
@@ -182,7 +197,7 @@ def current_recordings(run: ExperimentRun, measurement: Measurement) -> list[Rec
 
 
 def latest_recordings(run: ExperimentRun, measurement: Measurement) -> list[Recording]:
-    """Return the current probes or, while no client's log can be read, the last ones that arrived."""
+    """Return the current recordings of the probe pods or, if no pod has recent samples, their older recordings."""
     hit_nodes = affected_nodes(run.fault, run.victim)
     return current_recordings(run, measurement) or [
         probe_client.recording() for probe_client in measurement.clients if probe_client.node not in hit_nodes
@@ -192,5 +207,7 @@ def latest_recordings(run: ExperimentRun, measurement: Measurement) -> list[Reco
 def read_back(measurement: Measurement, until: float) -> None:
     """Read all samples up to the monotonic time `until`, including those logged during an outage of the API."""
     for probe_client in measurement.clients:
-        slowest = max([TIMEOUT_S, *(each.timeout_s for each in probe_client.targets if each.kind != LONG_TIMEOUT)])
+        slowest = max(
+            [TIMEOUT_S, *(target.timeout_s for target in probe_client.targets if target.kind != LONG_TIMEOUT)]
+        )
         probe_client.read_back(until + slowest - TIMEOUT_S)  # a probe is logged when it ends

@@ -1,4 +1,8 @@
-"""Runs the controls that must find a fault while it lasts, or its risk before it begins."""
+"""Checks that the audit notices a fault.
+
+Some faults name controls that must have a finding while the fault lasts, or must warn of the risk before it begins.
+This module runs those controls.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""The further steps of a fault on edges: reset its connections, and watch for new ones.
+"""The additional steps of a fault on edges (calls to a dependency): reset the connections, and watch for new ones.
 
-TCP survives a short loss of packets, so only a reset shows whether a client connects again.
+A TCP connection survives a short loss of packets, so only a reset shows whether a client can reconnect.
 """
 
 from __future__ import annotations
@@ -24,7 +24,9 @@ States = Mapping[str, PodState]
 
 
 def finish(run: ExperimentRun, measurement: Measurement) -> None:
-    """Record what the filters did, and end a block by resetting its connections. Other faults are left alone.
+    """Record what the packet filters did. If they dropped all packets, also reset the edges' connections.
+
+    This does nothing for other kinds of faults.
 
     Raises:
         ClusterError: The API server or a node did not respond.
@@ -56,7 +58,11 @@ def await_reconnections(run: ExperimentRun, measurement: Measurement) -> None:
     """
     observed = list(zip(run.victim.edges, measurement.edge_observations, strict=False))
     for _ in attempts(RECONNECT_TIMEOUT_S if run.times.healthy < NEVER else 0, POLL_S):
-        waiting = [(edge, each) for edge, each in observed if each.hit_packets and not each.reconnected]
+        waiting = [
+            (edge, observation)
+            for edge, observation in observed
+            if observation.hit_packets and not observation.reconnected
+        ]
         if not waiting:
             break
         states = edge_filters.read_states(run.context, run.victim)
@@ -69,6 +75,7 @@ def await_reconnections(run: ExperimentRun, measurement: Measurement) -> None:
 
 
 def _observe(run: ExperimentRun, number: int, before: States, after: States) -> EdgeObservation:
+    """Return what happened on the edge with the index `number`, from its pods' states before and after the reset."""
     edge = run.victim.edges[number]
     blocked = edge.impairment is Impairment.BLOCK
     survivors = _sockets(edge, before, established=True) & _sockets(edge, after, established=True)
@@ -81,6 +88,7 @@ def _observe(run: ExperimentRun, number: int, before: States, after: States) -> 
 
 
 def _connections(edge: ResolvedEdge, states: States) -> Iterator[tuple[str, Connection]]:
+    """Yield the pod UID and the connection for each connection of the caller's pods."""
     for pod in edge.pods:
         if pod.uid in states:
             yield from ((pod.uid, connection) for connection in states[pod.uid].connections)

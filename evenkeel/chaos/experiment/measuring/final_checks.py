@@ -17,7 +17,7 @@ from evenkeel.kube.clusters.cluster import ClusterError
 
 
 def run_final_checks(run: ExperimentRun, measurement: Measurement) -> None:
-    """Read the writes back and check the leaders before the evidence is removed."""
+    """Stop the traffic and the prober, read the writes back, and run the checks that follow the rollback."""
     if run.times.injected == NEVER:
         return
     if measurement.traffic is not None:

@@ -26,24 +26,26 @@ from evenkeel.model.impact.outage_limit import ServiceNames
 
 
 class Measurement(msgspec.Struct):
-    """What the measuring steps share. Times are seconds on the monotonic clock, or `NEVER`."""
+    """The state that the measuring steps share. Times are seconds on the monotonic clock, or `NEVER`."""
 
     profile_probes: ProfileProbes = msgspec.field(default_factory=ProfileProbes)  # the policy's probes
-    pages: Choice = msgspec.field(default_factory=Choice)  # `GET /` to the applications that have none
-    has_other_clients: bool = False  # which measure the applications in place of the probes
+    pages: Choice = msgspec.field(default_factory=Choice)  # `GET /` to applications without a probe in the policy
+    has_other_clients: bool = False  # the caller's own clients measure the applications instead of the probes
     is_beside_traffic: bool = False  # other clients send the same requests
-    is_refused: bool = False  # because nothing would measure the application
-    service_names: Mapping[str, Mapping[str, ServiceNames]] = {}  # read first: the fault may take the API down
+    is_refused: bool = False  # the fault was refused because nothing would measure the application
+    # These are read before the injection, because the fault may take the API down.
+    service_names: Mapping[str, Mapping[str, ServiceNames]] = {}
     prober: Prober | None = None
     pods: ProbePods | None = None
-    clients: list[Client] = []  # those of them that have started
+    clients: list[Client] = []  # the probe pods that have started
     unprobed_reasons: list[str] = []  # what is not measured from inside, and why
     writer: DataWorkload | None = None  # writes to the user's own database or queue
     traffic: UserTraffic | None = None  # the user's own locustfile
     objectives: Objectives | None = None
 
     steady_since: float = NEVER  # every probe succeeded between this time and the injection
-    connections_reset: float = NEVER  # of a fault on edges; for a delay, when its observation ended
+    # When the connections of a fault on edges were reset. A delay resets none, and this is the end of its observation.
+    connections_reset: float = NEVER
     probed_until: float = NEVER
 
     api_writes: ApiWrites | None = None

@@ -31,7 +31,7 @@ from evenkeel.kube.snapshot.snapshot import Unreadable
 
 logger = logging.getLogger("evenkeel.experiments")
 
-SCRAPE_MARGIN_S = 10.0  # beyond two scrape intervals, for Prometheus to show a recovery
+SCRAPE_MARGIN_S = 10.0  # Prometheus gets two scrape intervals plus this margin to show a recovery
 MAX_SCRAPE_WAIT_S = 75.0  # the longest wait for scrapes after the recovery; enough for a 30 s scrape interval
 MAX_LOOKBACK_S = 180.0  # three scrapes at Prometheus' default interval
 MIN_SCRAPES = 4  # a ratio is computed over at least this many scrapes
@@ -44,10 +44,13 @@ class UnusableMetricsError(PrometheusError):
 def read(
     run: ExperimentRun, *, probed_until: float = NEVER, next_fault: float = NEVER, max_wait_s: float = MAX_SCRAPE_WAIT_S
 ) -> Metrics | NoMetrics | None:
-    """Return the series from before a fault until after its recovery, or None if no Prometheus is known.
+    """Return Prometheus' series from before a fault until after its recovery.
 
-    `probed_until` is the monotonic time at which the requests ended, and the series end at `next_fault`. Further
-    scrapes are awaited for `max_wait_s`. A signal ends that wait, and sets `run.interrupted`.
+    Return `NoMetrics` with a reason if the series can't be read or trusted, and None if no Prometheus is known.
+
+    `probed_until` is the monotonic time at which the requests ended. The series end at the monotonic time `next_fault`,
+    if another fault has followed. Otherwise, this waits up to `max_wait_s` seconds for further scrapes. A signal ends
+    that wait, and sets `run.interrupted`.
     """
     address = ""
     try:
@@ -119,13 +122,17 @@ def _await_recovery(
 
 
 def _known_targets(context: ExperimentContext) -> set[str]:
-    """Return the names and addresses of nodes. A run within one namespace knows only the nodes of its pods."""
+    """Return the names and addresses of the nodes, which show whether Prometheus monitors this cluster.
+
+    A run that is confined to one namespace knows only the nodes of its own pods.
+    """
     if context.cluster.confined_to:
         return {name for pod in context.app_pods() for name in (pod.spec.node_name, pod.status.host_ip) if name}
     return {name for node in context.nodes() for name in (node.name, *node.addresses)}
 
 
 def _replicas(context: ExperimentContext) -> Mapping[Application, int]:
+    """Return the desired replicas of each application that the fault hit, or else of the first application."""
     hit = [app for app in context.all_applications if app not in context.bystanders] or context.applications[:1]
     return {app: desired_replicas(context.about(app).workload()) for app in hit}
 
@@ -138,6 +145,11 @@ def _period(
     next_fault: float,
     lookback_s: float,
 ) -> QueryPeriod:
+    """Return the times of the experiment on Prometheus' clock, with the `up` series that show its scrapes.
+
+    The period starts `lookback_s` seconds before the injection.
+    """
+
     def prometheus_time(monotonic: float) -> float:
         return run.clock.to_unix_time(monotonic) + clock.ahead_s
 
@@ -154,12 +166,19 @@ def _period(
 
 
 def _samples(prometheus: Prometheus, period: QueryPeriod, selector: str) -> list[Series]:
-    """A label such as `instance` may be a URL with a password."""
+    """Return the raw samples of `selector` during the period.
+
+    The labels are redacted, because a label such as `instance` may be a URL with a password.
+    """
     found = prometheus.samples(selector, period.now, period.now - period.start)
     return [replace(series, labels=redact.value(series.labels)) for series in found]
 
 
 def _ready_pods(prometheus: Prometheus, period: QueryPeriod, app: Application, replicas: int) -> ReadyPods:
+    """Return the series with the application's Ready pods.
+
+    They come from kube-state-metrics if it has them, and otherwise from the kubelets' probe metrics.
+    """
     if app.kind in ready_pods.KINDS:
         query = ready_pods.replicas_selector(app.namespace, app.name, app.kind)
         if series := _samples(prometheus, period, query):
@@ -198,7 +217,9 @@ def _error_counts(prometheus: Prometheus, period: QueryPeriod, rule: ErrorRatio)
 
 
 def _could_match(prometheus: Prometheus, period: QueryPeriod, rule: ErrorRatio, interval_s: float) -> bool:
-    """Return whether any series has the labels of the failure selector. Their values may not have occurred yet.
+    """Return whether the failure selector could match, because some series has all the labels that it tests.
+
+    The label values are not compared, because no request may have failed yet.
 
     Raises:
         PrometheusError: The query failed, or the selector is invalid.

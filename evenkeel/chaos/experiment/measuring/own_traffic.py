@@ -39,7 +39,10 @@ def start_objectives(run: ExperimentRun, measurement: Measurement) -> None:
 
 
 def finish(measurement: Measurement, start: float, end: float) -> None:
-    """Let the traffic reach its verdict, and read the objectives while their metrics still have traffic."""
+    """Wait until the user's traffic has a conclusive result, and then read the objectives for `start` to `end`.
+
+    The traffic keeps running meanwhile, because the objectives' metrics may depend on it.
+    """
     if measurement.traffic is not None:
         measurement.traffic.wait_until_conclusive(start)
     if measurement.objectives is not None:

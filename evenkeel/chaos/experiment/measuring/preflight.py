@@ -47,7 +47,10 @@ def build_prober(run: ExperimentRun) -> None:
 
 
 def _define_probes(run: ExperimentRun, measurement: Measurement) -> list[preflight.Refusal]:
-    """Resolve the user's probes, and return the permissions that they lack. Raises `ProbeError`, `RestError`."""
+    """Resolve the user's probes into `measurement`, and return a refusal for each permission that they lack.
+
+    Raises `ProbeError` if a probe is invalid, and `RestError` if a request fails.
+    """
     context = run.context
     measurement.profile_probes = user_probes.from_profile(context, run.profile)
     planned = [*user_probes.from_options(context, run.settings), *measurement.profile_probes.outside]

@@ -1,4 +1,4 @@
-"""What the clients of a measured block see while it runs."""
+"""Tells a running block whether the requests of its clients fail or have recovered."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class ProbeStatus(Clients):
         return bool(self.measurement.active_prober.ended_early)
 
     def have_recovered(self) -> bool:
-        # Clients that fall silent during an outage have not seen it end.
+        # Use old recordings too. A probe pod that stops reporting during an outage has not seen the outage end.
         inside = clients.latest_recordings(self.run, self.measurement)
         return not self._unsteady(inside, without=self.run.fault.disruption.stopped_probes)
 
@@ -89,7 +89,7 @@ class ProbeStatus(Clients):
             return []
         try:
             return [self.measurement.active_prober.recording()]
-        except (OSError, SamplesError) as error:  # the verdict says so
+        except (OSError, SamplesError) as error:  # the verdict reports this error later
             logger.debug("not measured: %s", error)
             return []
 
@@ -106,7 +106,11 @@ class ProbeStatus(Clients):
 
 
 def _steady(samples: Sequence[Sample]) -> bool:
-    """Return whether a target has recovered. After repeated failures, a few successes in a row may be luck."""
+    """Return whether a target's samples show a stable recovery.
+
+    The latest samples must all be successes. The target also must not have started to fail more than once recently,
+    because after repeated failures a few successes in a row may be luck.
+    """
     recent = [sample for sample in samples if sample.scheduled > samples[-1].scheduled - EPISODE_GAP_S]
     relapses = sum(earlier.ok and not later.ok for earlier, later in pairwise(recent))
     return relapses <= 1 and all(sample.ok for sample in samples[-2 * SUCCESS_THRESHOLD :])

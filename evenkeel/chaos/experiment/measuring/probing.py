@@ -119,6 +119,7 @@ def targets(run: ExperimentRun, measurement: Measurement) -> list[Target]:
 
 
 def _write_body(run: str) -> str:
+    """Return the JSON of the ConfigMap that a write probe creates. The prober fills in `{seq}`."""
     body = {
         "apiVersion": "v1",
         "kind": "ConfigMap",

@@ -23,9 +23,10 @@ from evenkeel.model.simulation.model import Backend
 
 
 def read(context: ExperimentContext, settings: Settings, profile: Profile) -> dict[str, dict[str, ServiceNames]]:
-    """Return the Services of each application as the failure matrix knows them, for `ClientLimits.services`.
+    """Return the names of each application's Services as the failure matrix knows them, for `ClientLimits.services`.
 
-    They are read without any tier too, because the run may be judged again by another policy.
+    The result is keyed by application, and then by the Service's NAMESPACE/NAME. The names are read even if the policy
+    has no tiers, because the run may later be judged by another policy.
 
     Raises:
         RestError: The policy has tiers, and the Services that they may match can't be read.
@@ -47,7 +48,7 @@ def read(context: ExperimentContext, settings: Settings, profile: Profile) -> di
 
 
 def in_model(backends: Sequence[Backend], app: Application) -> dict[str, ServiceNames]:
-    """Return the names that go with each Service which leads to `app`, by NAMESPACE/NAME."""
+    """Return the names by which a tier can match each Service that leads to `app`, keyed by NAMESPACE/NAME."""
     return {
         "/".join(service.key): ServiceNames.of(backend)
         for backend in backends
@@ -57,6 +58,7 @@ def in_model(backends: Sequence[Backend], app: Application) -> dict[str, Service
 
 
 def _read_backends(settings: Settings, profile: Profile, namespace: str) -> Sequence[Backend]:
+    """Return the backends of the namespace from a model of the cluster, or none if the model can't be built."""
     try:
         return build_model(replace(settings, namespace=namespace).read_snapshot(), profile).cluster.backends
     except (ClusterError, Unreadable):  # a fault needs fewer permissions than the model does
@@ -64,6 +66,7 @@ def _read_backends(settings: Settings, profile: Profile, namespace: str) -> Sequ
 
 
 def _by_selector(rest: Rest, app: Application) -> dict[str, ServiceNames]:
+    """Return the same as `in_model`, but find the Services by their selectors, which needs fewer permissions."""
     template = application.workload(rest, app).spec.template
     services = rest.items(resource_path("services", app.namespace), Service)
     names = [f"{app.namespace}/{service.name}" for service in services if routes.selects(service, template)]

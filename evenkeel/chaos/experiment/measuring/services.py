@@ -35,14 +35,21 @@ def require_requests(run: ExperimentRun, measurement: Measurement, planned: Sequ
 
 
 def require_responses(run: ExperimentRun, measurement: Measurement) -> None:
-    """Raise `NotStartedError` if the fault would hit an application whose responses so far can't show its effect."""
-    for app in run.context.applications[:1]:
-        sent = _to(app, _sent(measurement))
-        if not served.can_measure(sent, accepted=_judge(run, app, sent).accepted):
-            _refuse(run, measurement, sent)
+    """Raise `NotStartedError` if the responses of the target application so far could not show a fault's effect."""
+    if not run.context.applications:
+        return
+    app = run.context.applications[0]
+    sent = _to(app, _sent(measurement))
+    if not served.can_measure(sent, accepted=_judge(run, app, sent).accepted):
+        _refuse(run, measurement, sent)
 
 
 def _refuse(run: ExperimentRun, measurement: Measurement, sent: Sequence[Sent]) -> None:
+    """Raise `NotStartedError` if the fault hits the application and nothing else would measure it.
+
+    The application may also be measured by the user's traffic, writes or objectives, by probes of one of its callers,
+    or by the fault's own probes.
+    """
     context = run.context
     has_other_client = (
         run.settings.data_url or run.profile.objectives or locustfile.configured(run.settings, run.profile)
@@ -74,7 +81,10 @@ def _is_measured_through_caller(run: ExperimentRun, measurement: Measurement) ->
 
 
 def results(run: ExperimentRun, measurement: Measurement) -> list[tuple[Application, ServiceResult]]:
-    """Return what the finished block has shown about each application. Without a proven fault, none is tested."""
+    """Return for each application whether the finished block has tested it.
+
+    If the fault was not proven, no application counts as tested.
+    """
     sent = _sent(measurement)
     services = [(app, _judge(run, app, _to(app, sent))) for app in run.context.applications]
     if run.times.proven == NEVER:
@@ -83,7 +93,8 @@ def results(run: ExperimentRun, measurement: Measurement) -> list[tuple[Applicat
     own = _locust_requests(run, measurement)
     speaks_http = any(target.protocol != "tcp" for target, _ in sent if target.application == run.context.app)
     own += ["the writes of --data"] if run.settings.data_url and not speaks_http else []
-    # These clients count for the application that the user has named, but not for one that a plan has chosen.
+    # The locustfile and --data count as a test of the application that the user has named. They don't count for an
+    # application that a plan has chosen among several.
     if own and services and (len(services) == 1 or not run.context.on):
         app, service = services[0]
         services[0] = app, replace(service, evidence=Evidence.TESTED, detail=", ".join(own), suggested_policy={})
@@ -91,6 +102,7 @@ def results(run: ExperimentRun, measurement: Measurement) -> list[tuple[Applicat
 
 
 def _locust_requests(run: ExperimentRun, measurement: Measurement) -> list[str]:
+    """Return the names of the requests that the locustfile sent between the injection and the rollback's end."""
     if measurement.traffic is None:
         return []
     calls = measurement.traffic.history(run.times.started).between(run.times.injected, run.times.rollback_finished)
@@ -98,17 +110,20 @@ def _locust_requests(run: ExperimentRun, measurement: Measurement) -> list[str]:
 
 
 def _judge(run: ExperimentRun, app: Application, sent: Sequence[Sent]) -> ServiceResult:
+    """Return whether the requests in `sent` have tested `app`, and whether the policy accepts it as untested."""
     name = next((target.service for target, _ in sent if target.service), f"{app.namespace}/{app.service or app.name}")
     accepted = run.profile.accepts_untested(name, f"{app.namespace}/{app.name}")
     return replace(served.judge(name, sent, run.context.internal_routes), accepted=accepted)
 
 
 def _to(app: Application, sent: Sequence[Sent]) -> list[Sent]:
+    """Return the requests in `sent` that went to `app`."""
     own = [request for request in sent if request.target.application == str(app)]
     return [request for request in own if not app.is_custom or request.target.service.endswith(app.service)]
 
 
 def _sent(measurement: Measurement) -> list[Sent]:
+    """Return every request of the prober and the probe pods with its samples, and the rejected `GET /` requests."""
     recordings = [client.recording() for client in measurement.clients]
     with suppress(OSError, SamplesError):  # the verdict reports these
         recordings += [measurement.prober.recording()] if measurement.prober else []

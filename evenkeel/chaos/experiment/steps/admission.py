@@ -1,4 +1,4 @@
-"""Predicts with server-side dry runs what the cluster's admission rules would refuse of an experiment."""
+"""Uses server-side dry runs to predict whether the cluster's admission rules would reject an experiment."""
 
 from __future__ import annotations
 
@@ -19,7 +19,8 @@ def refusals(run: ExperimentRun, victim: Victim) -> list[Refusal]:
     """
     cluster, requirements = run.context.cluster, run.fault.requirements
     if requirements.capabilities_for(run.experiment.target):
-        # A run that has begun creates the pod's namespace, and so also sees the rules that apply only there.
+        # A run that holds the Lease creates the privileged pod's namespace, so it also sees the admission rules that
+        # apply only there.
         cluster.check_node_access(read_only=not safety_session.holds_lease(cluster))
     try:
         if requirements.dry_run is not None:

@@ -31,7 +31,7 @@ class BlastRadius(msgspec.Struct, frozen=True):
     error: str = ""
     footprints: Sequence[Footprint] = ()
     overlaps: list[str] = []  # the pods that Kubernetes may run beside their successors, on one volume
-    irreversible: list[Refusal] = []  # no consent to an outage lifts these
+    irreversible: list[Refusal] = []  # refusals that apply even with --accept-outage
 
     def describe(self) -> list[str]:
         """Return one line for each service, or one that says why they are unknown."""
@@ -41,7 +41,10 @@ class BlastRadius(msgspec.Struct, frozen=True):
 
 
 def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> BlastRadius:
-    """Return the blast radius of `fault` on `victim`, together with that of other blocks."""
+    """Return the blast radius of `fault` on `victim`, combined with the faults of the other open blocks.
+
+    If the blast radius can't be determined, the result has `error` set.
+    """
     try:
         try:
             footprints = fault.disruption.footprints(context, victim)
@@ -57,11 +60,16 @@ def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> Bl
 
 
 def of_footprints(context: ExperimentContext, footprints: Sequence[Footprint]) -> BlastRadius:
-    """Return what the loss of these pods would do, whether to a fault or to a repair. Raises `RestError`."""
+    """Return the blast radius of losing the pods in `footprints`, whether a fault or a repair deletes them.
+
+    Raises `RestError` if the pods can't be read.
+    """
     others = context.other_faults.footprints if context.other_faults else ()
     confined = bool(context.cluster.confined_to)
     namespaces = {footprint.namespace for footprint in footprints}
-    pods = [pod for name in ([""] if "" in namespaces else namespaces) for pod in read_pods(context.rest, name)]
+    if "" in namespaces:  # the empty name reads all namespaces, so no other needs to be read
+        namespaces = {""}
+    pods = [pod for namespace in namespaces for pod in read_pods(context.rest, namespace)]
     victims = [pod for pod in pods if _may_replace(footprints, pod)]
     # An enclosing block has checked its pods already, and may have staged an update itself.
     unchecked = [pod for pod in victims if not _may_replace(others, pod)]
@@ -75,7 +83,10 @@ def of_footprints(context: ExperimentContext, footprints: Sequence[Footprint]) -
 
 
 def _worst_case(context: ExperimentContext, fault: Fault, victim: Victim) -> list[Footprint]:
-    """Return all pods that a fault with an unknown effect may delete: those of its nodes and its namespaces."""
+    """Return the footprints of all pods that a fault might delete if its exact effect is unknown.
+
+    These are the pods on the victim's nodes or, if it has no nodes, the pods in its namespaces.
+    """
     if not fault.disruption.may_delete_pods:
         return []
     if victim.nodes:
@@ -89,13 +100,15 @@ def _worst_case(context: ExperimentContext, fault: Fault, victim: Victim) -> lis
 
 
 def _may_replace(footprints: Sequence[Footprint], pod: Pod) -> bool:
-    if pod.controller is not None and pod.controller.kind == "DaemonSet":  # it stays on a drained or failed node
+    """Return whether a fault with these footprints may cause `pod` to be deleted and replaced."""
+    # The pod of a DaemonSet stays on a drained or failed node, so only a fault on the pod itself replaces it.
+    if pod.controller is not None and pod.controller.kind == "DaemonSet":
         return any(pod.metadata.uid in footprint.uids for footprint in footprints)
     return any(footprint.includes(pod) for footprint in footprints)
 
 
 def refusals(radius: BlastRadius, settings: Settings, profile: Profile, *, disposable: bool) -> list[Refusal]:
-    """Return a refusal for the part of `radius` that nobody has accepted. An unknown radius needs consent too."""
+    """Return a refusal if `radius` has a service whose outage the user has not accepted, or if it is unknown."""
     if settings.accept_outage:
         return []
     advice = "to run the fault anyway, add --accept-outage"

@@ -49,10 +49,11 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
     ]
     if outside or radius.irreversible:
         return outside or radius.irreversible
-    # A node may be named because a dependency runs there. The test or the plan then judges what that has shown.
+    # A named node or zone need not run the application, because it may run a dependency. The test or the plan then
+    # judges the result itself.
     may_miss = isinstance(context.on, NamedNode | NamedZone) and not run.settings.must_survive
     if run.experiment.target in fault.application_targets and not may_miss and not selection.is_hit(context, victim):
-        if victim is run.victim:
+        if victim is run.victim:  # it was accepted earlier, and is being checked again
             return [Refusal(str(victim), f"no longer serves {context.app}", "prepare the fault after that change")]
         advice = "the fault would not test it; spread its pods, or name another application with --app"
         return [Refusal(str(victim), f"has no Ready pod of {context.app}", advice)]
@@ -92,7 +93,10 @@ def prepare(run: ExperimentRun) -> None:
 
 
 def _require_own_rollback(run: ExperimentRun, rollback: Rollback) -> None:
-    """Two faults with the same rollback share their rules, qdisc or timer, so either would replace or end the other."""
+    """Refuse a nested fault whose rollback is identical to the pending rollback of another fault.
+
+    Two such faults share their firewall rules, qdisc or timer, so each would replace or end the other.
+    """
     pending = [entry.rollback for entry in run.active_session.journal.pending()]
     is_shared = any((other.action, other.args) == (rollback.action, rollback.args) for other in pending)
     if is_shared and run.is_nested and run.fault.persistence:
@@ -107,6 +111,7 @@ def recheck(run: ExperimentRun) -> None:
 
 
 def _accept(run: ExperimentRun, victim: Victim) -> None:
+    """Make `victim` the run's victim, and record its blast radius. Raises `RefusedError` if it must not be hit."""
     selection.require_labels(run.context, victim)
     radius = consent.blast_radius(run.context, run.fault, victim)
     if refused := refusals(run, victim, radius):
@@ -133,7 +138,10 @@ def read_evidence(run: ExperimentRun) -> None:
 
 
 def _applications_hit(context: ExperimentContext, victim: Victim) -> list[str] | None:
-    """Return the workloads that lose Ready pods with the victim, and their Services; None for other kinds of victim."""
+    """Return the names of the workloads and Services that lose Ready pods through a fault on `victim`.
+
+    Return None if the victim is not a pod, a node, a zone or a workload.
+    """
     if victim.kind not in ("Pod", "Pods", "Node", "Zone", *TEMPLATE_KINDS):
         return None
     hit = []
@@ -161,6 +169,7 @@ def inject(run: ExperimentRun) -> None:
 
 
 def _start_retries(run: ExperimentRun) -> None:
+    """Start repeating the fault's attempt in the background, if the cluster blocks this target, as with a drain."""
     retries = run.injection.retries
 
     def check() -> None:
@@ -172,7 +181,10 @@ def _start_retries(run: ExperimentRun) -> None:
 
 
 def verify(run: ExperimentRun) -> None:
-    """Wait until the evidence proves the fault. Raises `GuardError`."""
+    """Poll the fault's evidence until it proves that the fault took effect, and set `run.times.proven`.
+
+    A timeout is recorded in `run.problems`. Raises `GuardError` if the watchdog is gone.
+    """
     fault = run.fault
     victim = run.victim
     guard = run.active_session.guard

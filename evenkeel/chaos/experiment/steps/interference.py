@@ -1,4 +1,4 @@
-"""Chooses the objects that a block watches for changes by others, and decides what each change means for its fault."""
+"""Detects changes that somebody else makes during a block, and decides how each change affects the verdict."""
 
 from __future__ import annotations
 
@@ -28,7 +28,11 @@ from evenkeel.kube.rest import resource_path
 
 
 def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
-    """Return the fields to watch by API path: of the block's workloads, and of their Services and ConfigMaps."""
+    """Return the fields to watch for changes, keyed by the API path of their object.
+
+    The objects are the block's workloads, the workloads of the dependencies that it disrupts, and their Services and
+    ConfigMaps.
+    """
     apps = list(run.context.applications)
     for edge in run.context.edges:
         if isinstance(edge.dependency, ServiceName):
@@ -37,7 +41,9 @@ def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
                 apps.append(application.resolve(run.context.rest, called))
     paths = [application.api_path(app) for app in apps if not app.is_known_by_pods]
     config_maps: list[str] = []
-    for app in (app for app in apps if not app.is_custom and app not in run.context.bystanders):
+    for app in apps:
+        if app.is_custom or app in run.context.bystanders:
+            continue
         with suppress(ClusterError):
             services, _ = routes.services_of(run.context.rest, app)
             # An operator may change its own Services as part of a failover.
@@ -50,24 +56,31 @@ def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
 
 
 def record(run: ExperimentRun, change: OutsideChange) -> None:
-    """Add a change to the run, unless it may be the fault: `chaos.observe` and a user's file can use any tool."""
+    """Record a change by somebody else in `run.interference`, unless the change may be the fault itself.
+
+    `chaos.observe` and a user's Chaos Toolkit file can change the cluster with any tool, so their changes look like
+    somebody else's.
+    """
     if catalogue.is_built_in(run.fault) or run.victim.fields or run.victim.uids or change.is_autoscaling:
         run.interference.append(Interference(str(change), _influence(run, change), change.subject))
 
 
 def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> None:
-    """Add the application's pods that were deleted although none of `runs`, the faults around this one, hit them.
+    """Record the application's pods that somebody else deleted during the block.
 
-    Only rollouts, and faults on chosen pods or on edges, are covered: the others, and operators, may delete any pod.
+    `runs` are all nested runs, including this one. A pod that one of their faults hit does not count. The check covers
+    only rollouts, faults on chosen pods and faults on edges, because other faults, and operators, may delete any pod.
     """
-    if len(runs) == 1 and not run.interference:  # a release or a scaling replaces pods too
-        for context in targeted(run.context) if run.context.applications else ():
+    # A recorded change, such as a release or a scaling, would explain the deletions.
+    if len(runs) == 1 and not run.interference and run.context.applications:
+        for context in targeted(run.context):
             _record_deletions_in_rollout(run, context)
     victims = [other.victim for other in runs]
     changes = run.observed.changes_to(f"pods/{run.context.app_name}")
-    if not changes or not all(
+    all_hit_known_pods = all(
         victim.edges or (victim.kind in ("Pod", "Pods") and not victim.owner) for victim in victims
-    ):
+    )
+    if not changes or not all_hit_known_pods:
         return
     known = {uid for victim in victims for uid in victim.uids} | {pod.uid for pod in changes[-1].new or ()}
     # A fault that is aimed at a pod may hit its whole node, whose other pods Kubernetes then evicts.
@@ -88,6 +101,7 @@ def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> No
 
 
 def _record_deletions_in_rollout(run: ExperimentRun, context: ExperimentContext) -> None:
+    """Record interference if pods disappeared during a rollout, and neither the rollout nor a kubelet removed them."""
     states = run.observed.states(f"revisions/{context.app_name}")
     lost = revisions.lost_pods([state for at, state in states if at < run.times.rollback_started])
     if lost and run.victim.target != ROLLBACK_TARGET and not context.applications[0].is_custom:
@@ -99,14 +113,16 @@ def _record_deletions_in_rollout(run: ExperimentRun, context: ExperimentContext)
 
 
 def yield_quota(run: ExperimentRun) -> None:
-    """Delete the probe pods if the application lacks pods for want of the quota that they use, and note that.
+    """Delete the probe pods if a ResourceQuota that they share keeps the application from creating its pods.
 
-    They left it enough when they started, so others have used or lowered the quota since. The rollback needs it too.
+    The probe pods left enough quota when they started, so somebody else has used or lowered it since. That is recorded
+    as interference, which invalidates the verdict. The quota is freed because the rollback needs it too.
     """
     context = run.context
     if run.recovered or run.is_nested or run.times.injected == NEVER or not run.injection.hit:
         return
-    pods, probes = resource_path("pods", context.app_namespace), {"labelSelector": RUN_ID_LABEL}
+    pods = resource_path("pods", context.app_namespace)
+    probes = {"labelSelector": RUN_ID_LABEL}
     with suppress(ClusterError):
         if context.rest.items(pods, Pod, probes) and (starved := list(filter(_lacks_quota, targeted(context)))):
             text = f"a ResourceQuota that the probe pods share with {starved[0].app} became full"
@@ -115,9 +131,10 @@ def yield_quota(run: ExperimentRun) -> None:
 
 
 def _lacks_quota(context: ExperimentContext) -> bool:
+    """Return whether the workload's controller can't create a pod because a ResourceQuota is exceeded."""
     workload = context.workload()
     pods = context.app_pods(workload.spec.selector)
-    if not all(pod.ready for pod in pods):  # it may only be waiting for one that starts or stops
+    if not all(pod.ready for pod in pods):  # the controller may just be waiting for a pod that is starting or stopping
         return False
     if isinstance(workload, Deployment):
         return any(EXCEEDED_QUOTA in condition.message for condition in workload.status.conditions or ())
@@ -129,6 +146,12 @@ def _lacks_quota(context: ExperimentContext) -> bool:
 
 
 def _influence(run: ExperimentRun, change: OutsideChange) -> Influence:
+    """Return how a change by somebody else affects the verdict.
+
+    Scaling that the fault allows only delays the recovery. Before the rollback, a change invalidates the verdict if it
+    overwrites a field that the fault edited, or if it is an unexpected change to a workload that the fault hit. Any
+    other change only disturbs the run: it may explain a failure, but a pass still counts.
+    """
     if change.scaling in run.fault.allowed_scaling:
         return Influence.DELAYS
     if change.after >= run.times.rollback_started:
@@ -136,7 +159,8 @@ def _influence(run: ExperimentRun, change: OutsideChange) -> Influence:
     edited = run.victim.fields if change.path in run.victim.paths and change.before > run.times.injected else ()
     if any(change.field[: len(field)] == field for field in edited):
         return Influence.INVALIDATES
-    # Nothing tells a test's own `kubectl` from a colleague's, and an autoscaler or operator may be part of a recovery.
+    # The change may be expected. A test's own `kubectl` can't be told apart from a colleague's, and an autoscaler or an
+    # operator may be taking part in the recovery.
     may_belong = run.has_test_code or change.is_operated or (change.is_autoscaling and change.scaling is Scaling.UP)
     targets = [*(run.injection.hit or ()), *(str(edge.caller) for edge in run.context.edges)]
     return Influence.INVALIDATES if change.subject in targets and not may_belong else Influence.DISTURBS

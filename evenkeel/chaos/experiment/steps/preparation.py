@@ -131,7 +131,10 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
 
 
 def _applications(rest: Rest, settings: Settings, edges: Sequence[NamedEdge]) -> list[Application]:
-    """Return the applications of `--app`, and then the other callers of `edges`. With edges, `--app` has no default."""
+    """Return the applications of `--app`, followed by the other callers of `edges`.
+
+    If there are edges, the default value of `--app` is ignored.
+    """
     named = () if edges and settings.app == Settings().app else settings.applications
     applications = [resolve(rest, app) for app in named]
     workloads = {str(app) for app in applications}
@@ -197,7 +200,11 @@ def check(run: ExperimentRun) -> None:
 
 
 def role_advice(context: ExperimentContext, fault: Fault) -> str:
-    """Return how to get the permissions for a fault. No role is generated for a patch, a file or a load test."""
+    """Return advice on how to get the permissions that a fault needs.
+
+    The advice names `evenkeel cluster role` if that command can generate the role. It can't for a patch, a Chaos
+    Toolkit file or a load test.
+    """
     if not catalogue.is_built_in(fault) or any(app.is_known_by_pods for app in context.applications):
         return preflight.ASK_FOR_PERMISSION
     command = role_command(
@@ -216,14 +223,14 @@ def role_command(applications: Sequence[Application], namespace: str, *, nodes: 
 
 
 def request_failed(run: ExperimentRun, error: RestError) -> NotStartedError:
-    """Return the error for a request that failed in preflight."""
+    """Return the `NotStartedError` for a failed request in preflight, with a hint if `-n` might avoid the error."""
     narrower = error.status == 403 and run.fault.requirements.namespaced and not run.context.cluster.confined_to
     hint = f". With rights in one namespace only, add -n {run.context.app_namespace}" if narrower else ""
     return NotStartedError(f"{error}{hint}")
 
 
 def needs_cluster(context: ExperimentContext, fault: Fault) -> bool:
-    """Return whether the run is confined to a namespace, and the fault can't be."""
+    """Return whether the fault needs cluster-wide access although the run is confined to a namespace."""
     return bool(context.cluster.confined_to) and not fault.requirements.namespaced
 
 
@@ -246,7 +253,8 @@ def _outside_namespace(applications: Sequence[Application], confined_to: str) ->
 def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
     """Return all API permissions that an experiment with `fault` needs. Raises `RestError` if a request fails."""
     of_fault = fault_permissions(fault.requirements.permissions, context.applications)
-    if context.target in fault.targets_with_harmless_revision:  # the role `edit` may only read these
+    # The built-in role `edit` may only read ControllerRevisions, and these targets need not delete any.
+    if context.target in fault.targets_with_harmless_revision:
         of_fault = [right for right in of_fault if right.resource != "controllerrevisions" or right.verb == "list"]
     return [
         *(() if context.cluster.confined_to else run_namespace.permissions(context.rest)),
@@ -254,7 +262,7 @@ def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
             context.applications, has_clients=bool(context.internal_routes), confined_to=context.cluster.confined_to
         ),
         *(NODE_POD_PERMISSIONS if context.cluster.uses_node_pods and fault.requirements.capabilities else ()),
-        *(each.within(context.cluster.confined_to) for each in of_fault),  # a block may have no application
+        *(permission.within(context.cluster.confined_to) for permission in of_fault),  # a block may have no application
     ]
 
 
@@ -266,7 +274,8 @@ def common_permissions(
     for app in applications:
         per_application = (*APPLICATION_PERMISSIONS, *(CLIENT_PERMISSIONS if has_clients else ()))
         needed += [*app.permissions, *(permission.within(app.namespace) for permission in per_application)]
-    if confined_to:  # what is otherwise in Evenkeel's namespace moves there, and the rest of the cluster is not read
+    # A confined run keeps its own objects in that namespace instead of Evenkeel's, and reads nothing else.
+    if confined_to:
         kept = (run_namespace.NAMESPACE, confined_to)
         needed = [replace(permission, namespace=confined_to) for permission in needed if permission.namespace in kept]
     return list(dict.fromkeys(needed))
@@ -301,7 +310,7 @@ def start_watchdog(run: ExperimentRun) -> None:
     """
     cluster = run.context.cluster
     try:
-        if run.session is None:  # otherwise it is that of an enclosing block
+        if run.session is None:  # a nested block uses the session of the enclosing block
             run.session = safety_session.for_cluster(cluster)
             run.session.guard.begin()
             run.session.acquire_lease(run.context.rest)
@@ -328,7 +337,10 @@ def application_url(cluster: Cluster) -> str:
 
 
 def start_observer(run: ExperimentRun) -> None:
-    """Start polling the cluster, and wait for the state with which later ones are compared. Raises `RestError`."""
+    """Start polling the cluster, and wait for the first state, with which later states are compared.
+
+    Raises `RestError` if the cluster can't be read.
+    """
     follows_leaders = run.tests_control_plane or by_type(run.fault.checks, SingleLeader)
     selector = run.context.workload().spec.selector if run.context.applications else None
     run.observer.start(selector, pollers(run.fault.observers, run.context), light=not follows_leaders)

@@ -32,10 +32,11 @@ logger = logging.getLogger("evenkeel.experiments")
 POLL_S = 0.2
 HEALTH_POLL_S = 1.0  # lists of nodes and control-plane pods are large, and take CPU time from the recovery
 ROLLBACK_TIMEOUT_S = 60.0
-AFTER_INCOMPLETE_ROLLBACK_S = 20.0  # the block can't pass any more, and a paused rollout never finishes
-NODE_REPLACEMENT_TIMEOUT_FACTOR = (
-    3  # a new machine has to be provisioned and to pull its images, where an old one only boots
-)
+# The wait for health is short after an incomplete rollback: the block can't pass any more, and a paused rollout never
+# finishes.
+AFTER_INCOMPLETE_ROLLBACK_S = 20.0
+# A new machine must be provisioned and must pull its images, whereas an existing machine only has to boot.
+NODE_REPLACEMENT_TIMEOUT_FACTOR = 3
 
 
 class RollbackFailedError(RollbackError):
@@ -44,12 +45,15 @@ class RollbackFailedError(RollbackError):
 
 @dataclass(frozen=True)
 class Clients:
-    """What the waits of a block ask of its clients. These are the answers for a block that has none."""
+    """The questions that a waiting block asks about its clients.
+
+    This base class gives the answers for a block without clients. `ProbeStatus` gives them for Evenkeel's probes.
+    """
 
     run: ExperimentRun
 
     def have_ended(self) -> bool:
-        """Return whether they could no longer observe a recovery."""
+        """Return whether the clients have stopped, so that they could no longer observe a recovery."""
         return False
 
     def have_recovered(self) -> bool:
@@ -57,7 +61,10 @@ class Clients:
         return True
 
     def are_conclusive(self, recovered: float) -> bool:
-        """Return whether a longer wait would change no verdict, if the rest had `recovered` at that monotonic time."""
+        """Return whether waiting longer could no longer change the verdict on the user's own traffic.
+
+        `recovered` is the monotonic time at which the cluster and the probes had recovered.
+        """
         return True
 
     def unsteady(self) -> Mapping[str, float]:
@@ -108,12 +115,18 @@ def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] 
 
 
 def _recovery_deadline_s(experiment: Experiment, cluster_recovered_s: float) -> float:
-    """Return until when failing probes are observed. Both times are in seconds since the end of the injection."""
+    """Return the time at which the observation gives up on probes that still fail.
+
+    The result and `cluster_recovered_s` are in seconds since the end of the injection.
+    """
     return max(experiment.watch_outage_s, cluster_recovered_s + (experiment.respond_within_s or NEVER))
 
 
 def finish(run: ExperimentRun, others: Sequence[ExperimentRun]) -> None:
-    """Let a fault that is still in place complete its proof. `others` are the runs that may have overlapped it."""
+    """Let a fault that is still in place complete its proof, if it has a `finish` function.
+
+    `others` are the runs that may have overlapped this one. An error is recorded in `run.problems`.
+    """
     is_in_place = run.times.proven < NEVER and run.times.rollback_started == NEVER
     if run.fault.finish is None or not is_in_place or run.monitor.trigger is not None:
         return
@@ -129,10 +142,10 @@ def finish(run: ExperimentRun, others: Sequence[ExperimentRun]) -> None:
 
 
 def take_ending(run: ExperimentRun, ending: Ending) -> None:
-    """Take the last step of an injected fault. Raises `GuardError` and `Stopped`."""
+    """Run one of the fault's own last steps, and record its check. Raises `GuardError` or `Stopped`."""
     check = ending.run(run.context.with_guard(run.active_session.guard.check, run.monitor.change), run.victim)
     run.checks.append(check)
-    if run.times.proven == NEVER and check.verdict != PASS:  # it may say why there is no proof
+    if run.times.proven == NEVER and check.verdict != PASS:  # the check may explain why the fault was not proven
         run.problems.append(check.message)
 
 
@@ -169,8 +182,8 @@ def roll_back(run: ExperimentRun) -> None:
 def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
     """Wait until the cluster has stayed healthy and the pod status in the API is current again.
 
-    Return the problems that remain after a timeout, and otherwise an empty string. Only the recovery must happen within
-    the timeout: the time in which it is confirmed comes on top.
+    Return a description of the remaining problems after a timeout, and otherwise an empty string. The timeout applies
+    only to the recovery itself. The time that it takes to confirm the recovery comes on top.
     """
     experiment = run.experiment
     timeout_s = experiment.healthy_within_s
@@ -190,7 +203,7 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
                 run.profile.nodes.replacement_timeout_s or NODE_REPLACEMENT_TIMEOUT_FACTOR * experiment.healthy_within_s
             )
         if access.is_lost(run.context):
-            return ""  # the verdict says so
+            return ""  # the verdict reports the lost access
         healthy_since = NEVER if problems else min(healthy_since, run.clock.now())
         settled = run.clock.now() - healthy_since >= experiment.settle_s and not clients.unsteady()
         if settled and run.clock.now() - clients.last_api_failure() >= experiment.reports_s:
@@ -205,7 +218,11 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
 
 
 def _late_clients(run: ExperimentRun, clients: Clients, deadline: float) -> list[str]:
-    """Describe the requests that have failed after `deadline`, or have had the time to show a recovery and did not."""
+    """Describe the requests that have not recovered by the monotonic time `deadline`.
+
+    A request is late if it failed after the deadline, or if it still does not succeed steadily although it has had
+    enough time since the deadline to show that.
+    """
     is_overdue = run.clock.now() > deadline + EPISODE_GAP_S + HEALTH_POLL_S
     if late := [name for name, failed in clients.unsteady().items() if failed > deadline or is_overdue]:
         return [f"probes still fail: {join_truncated(late)}"]
@@ -213,16 +230,22 @@ def _late_clients(run: ExperimentRun, clients: Clients, deadline: float) -> list
 
 
 def note_ended_effects(runs: Sequence[ExperimentRun]) -> None:
-    """Record which finished inner faults have no effect any more, so that later failures are not charged to them."""
+    """Set `times.effects_ended` of each finished inner fault whose applications have settled.
+
+    Later failures are then not attributed to that fault.
+    """
     for run in runs:
-        if run.times.healthy < NEVER == run.times.effects_ended and not run.is_ending_early:
-            with suppress(ClusterError):  # the enclosing block ends them at the latest
+        if run.times.healthy < NEVER and run.times.effects_ended == NEVER and not run.is_ending_early:
+            with suppress(ClusterError):  # if this fails, the enclosing block sets the time later
                 if all(_has_settled(run, run.context.about(app)) for app in run.context.all_applications):
                     run.times.effects_ended = run.clock.now()
 
 
 def _has_settled(run: ExperimentRun, context: ExperimentContext) -> bool:
-    """Return whether the application has all its pods, and each is Ready unless only another fault has hit it."""
+    """Return whether the application has recovered from the fault of `run`.
+
+    It must have all its pods. Each pod must be Ready, unless it was hit by another fault and not by this one.
+    """
     workload = context.workload()
     pods = context.app_pods(workload.spec.selector)
     unready = [pod for pod in pods if not pod.ready]
@@ -234,7 +257,10 @@ def _has_settled(run: ExperimentRun, context: ExperimentContext) -> bool:
 
 
 def _await_shutdowns(run: ExperimentRun) -> None:
-    """Wait until replaced pods are gone. Controllers no longer count them, but their exit can still cut requests."""
+    """Wait until the pods that the fault replaced have terminated. A timeout is recorded in `run.problems`.
+
+    Controllers no longer count a terminating pod, but its exit can still cut off requests.
+    """
     timeout_s = run.experiment.healthy_within_s
     problem = ""
     for _ in attempts(timeout_s, HEALTH_POLL_S):

@@ -49,7 +49,7 @@ def select(context: ExperimentContext, fault: Fault) -> Victim:
 
 
 def require_labels(context: ExperimentContext, victim: Victim) -> None:
-    """Raise `ClusterError` if the labels by which the victim was chosen have moved, as they do in a failover."""
+    """Raise `ClusterError` if the labels by which the victim was chosen now select other pods, as after a failover."""
     on = context.on
     if isinstance(on, NamedPod | LabelledPods) and on.labels:
         matching = {pod.metadata.uid for pod in app_pods.labelled_pods(context, on.labels)}
@@ -63,7 +63,7 @@ def is_hit(context: ExperimentContext, victim: Victim) -> bool:
     """Return whether the victim is the context's application, one of its Ready pods, or a node that runs one."""
     app = context.applications[0]
     if victim.kind in TEMPLATE_KINDS:
-        kinds = {each.kind for each in context.on.applications} if isinstance(context.on, NamedWorkloads) else ()
+        kinds = {named.kind for named in context.on.applications} if isinstance(context.on, NamedWorkloads) else ()
         return app.kind in (victim.kind, *kinds) and app.namespace == victim.namespace and app.name in victim.names
     return any(
         pod.metadata.uid in victim.uids if victim.uids else pod.spec.node_name in victim.nodes
@@ -73,6 +73,7 @@ def is_hit(context: ExperimentContext, victim: Victim) -> bool:
 
 
 def _require_available(context: ExperimentContext, on: NamedNode | NamedZone) -> None:
+    """Raise `NoVictimError` if the named node or zone does not exist, or if another block's fault has hit it."""
     nodes = set(on.nodes(context.cluster))
     if not context.cluster.confined_to and nodes.isdisjoint(node.name for node in context.nodes()):
         raise NoVictimError(f"{on} does not exist; see `kubectl get nodes -L topology.kubernetes.io/zone`")
@@ -82,8 +83,9 @@ def _require_available(context: ExperimentContext, on: NamedNode | NamedZone) ->
 
 
 def _is_named(context: ExperimentContext, on: Aim, victim: Victim) -> bool:
+    """Return whether `victim` is exactly the object that `on` names."""
     if isinstance(on, NamedPod):
         return (victim.kind, victim.namespace, victim.names) == ("Pod", on.namespace, (on.name,))
     if isinstance(on, NamedWorkloads):
-        return all(each.app_namespace == victim.namespace and is_hit(each, victim) for each in targeted(context))
+        return all(target.app_namespace == victim.namespace and is_hit(target, victim) for target in targeted(context))
     return sorted(victim.nodes) == on.nodes(context.cluster)

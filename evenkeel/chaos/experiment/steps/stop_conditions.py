@@ -14,12 +14,19 @@ from evenkeel.kube.prometheus.client import PrometheusError
 
 
 def outage_limit_s(run: ExperimentRun) -> float:
-    """Return the seconds of outage that stop a fault, or 0. Of two limits, the lower one applies."""
+    """Return the length of an outage, in seconds, that stops a fault, or 0 if there is no limit.
+
+    If both the option and the policy set a limit, the lower one applies.
+    """
     return min(filter(None, (run.settings.stop_after_outage, run.profile.stop.outage_s)), default=0)
 
 
 def on_watchdog(run: ExperimentRun) -> Condition:
-    """Return a condition that can't be evaluated without the watchdog, for code that does not check for it itself."""
+    """Return a condition that stops the fault if the watchdog process is gone.
+
+    It is for blocks in which the caller's code runs, because that code does not check the watchdog. The condition is
+    never met, but it raises an error without the watchdog, and that also stops the fault.
+    """
 
     def check() -> str:
         run.active_session.guard.check()
@@ -38,7 +45,7 @@ def on_outage(run: ExperimentRun, outage_over: Callable[[float], str]) -> list[C
 
 
 def on_prometheus(run: ExperimentRun) -> list[Condition]:
-    """Return the conditions that need no probes, and can therefore be evaluated in a dry run.
+    """Return the stop conditions on PromQL queries and alerts. They need no probes, so a dry run can evaluate them.
 
     Raises:
         RefusedError: There are such conditions, and no Prometheus can be used.

@@ -1,4 +1,7 @@
-"""Keeps a fault in place for as long as its block lasts, and keeps the block from passing if it ends or leaks."""
+"""Keeps a fault in place for as long as its block lasts.
+
+The block can't pass if the fault ends early, or if something escapes it, such as a new pod that has no packet filter.
+"""
 
 from __future__ import annotations
 
@@ -16,16 +19,19 @@ from evenkeel.kube.clusters.nodes import timer
 logger = logging.getLogger("evenkeel.experiments")
 
 RENEW_INTERVAL_S = timer.ROLLBACK_TIMEOUT_S / 6  # so that a few renewals may fail
-ABSENCE_S = 1.0  # one reading can mislead: a frozen process runs for a moment when it is killed
+# A fault must be absent for this long to count as gone. A single reading can mislead: a frozen process runs for a
+# moment when it is killed.
+ABSENCE_S = 1.0
 READ_TIMEOUT_S = 10.0
 POLL_S = 0.2
 ESCAPE_POLL_S = 1.0
 
 
 class Sustainer:
-    """Renews the rollback timers of one fault, and checks that the fault is still there.
+    """Renews the rollback timers of one fault on its nodes, and checks that the fault is still in place.
 
-    No renewal begins after the rollback has, and the rollback waits for none: one in flight finds no timer to renew.
+    No renewal starts after the rollback has begun. The rollback does not wait for a renewal in flight, because that
+    renewal will find no timer to renew.
     """
 
     def __init__(self, run: ExperimentRun) -> None:
@@ -43,7 +49,7 @@ class Sustainer:
             self._in_thread(lambda: self._watch(escapes))
 
     def confirm(self) -> None:
-        """Check for the last time, before the rollback. A stop condition ends the wait for the result."""
+        """Check one last time, before the rollback, that the fault is in place. A stop condition ends the wait."""
         thread = self._in_thread(self._confirm)
         while thread.is_alive() and self._run.monitor.trigger is None:
             thread.join(POLL_S)
@@ -64,6 +70,7 @@ class Sustainer:
         return self._run.times.rollback_started < NEVER or self._run.monitor.trigger is not None
 
     def _sustain(self) -> None:
+        """Renew the timers and check the fault periodically, until the rollback begins."""
         run = self._run
         while not (self._closed.wait(RENEW_INTERVAL_S) or self._is_over()):
             try:
@@ -73,6 +80,7 @@ class Sustainer:
             self._check(final=False)
 
     def _watch(self, escapes: EscapeWatch) -> None:
+        """Poll for anything that escapes the fault, until the rollback begins."""
         while not (self._closed.wait(ESCAPE_POLL_S) or self._is_over()):
             try:
                 escapes.poll()
@@ -80,6 +88,7 @@ class Sustainer:
                 logger.info("what escapes %s could not be read: %s", self._run.id, error)
 
     def _confirm(self) -> None:
+        """Record a problem if the fault has ended early, was escaped, or has had no effect."""
         run = self._run
         self._check(final=True)
         problem = ""
@@ -95,6 +104,7 @@ class Sustainer:
             run.problems.append(f"the fault on {run.victim} {problem}")
 
     def _escape(self) -> str:
+        """Describe what has escaped the fault, or return an empty string."""
         if self._escapes is None:
             return ""
         self._escapes.poll()
@@ -102,7 +112,10 @@ class Sustainer:
         return escaped and f"was not in place for {escaped}"
 
     def _await_effect(self) -> str:
-        """Withdraw the proof of a fault that has had no effect within its `verify_timeout_s`, and return why."""
+        """Wait until a fault that needs traffic has had an effect, and return an empty string.
+
+        If it has had none within its `verify_timeout_s`, withdraw its proof and return the reason.
+        """
         run, fault = self._run, self._run.fault
         if fault.persistence is None or fault.persistence.why_no_effect is None:
             return ""
@@ -119,6 +132,10 @@ class Sustainer:
                 return reason
 
     def _check(self, *, final: bool) -> None:
+        """Record a problem if the fault has been absent for `ABSENCE_S` seconds before its rollback.
+
+        An error while reading the cluster is ignored, except in the `final` check.
+        """
         run = self._run
         persistence = run.fault.persistence
         if persistence is None or run.times.proven == NEVER or run.problems or run.cut_short:
@@ -154,7 +171,10 @@ def why_not_sustainable(run: ExperimentRun) -> str:
 
 
 def _lasts(run: ExperimentRun, persistence: Persistence) -> bool:
-    """Return whether the fault is in place, or has left the cluster with its nodes. That is a recovery."""
+    """Return whether the fault is still in place, or its nodes have been removed from the cluster.
+
+    The removal of a failed node is a recovery, so it does not count as an early end of the fault.
+    """
     context, fault, victim = run.context, run.fault, run.victim
     try:
         if persistence.is_in_place is None:

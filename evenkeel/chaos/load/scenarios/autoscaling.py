@@ -33,14 +33,14 @@ STABILIZATION_WINDOW_S = 10  # the autoscaler's scale-down stabilization window
 # requests queue until the readiness probes time out too, and the autoscaler ignores pods that are not Ready.
 # One request must also fit into one period of the CPU quota, or throttling decides its latency however many pods run.
 POD_CPU_LIMIT = "300m"
-POD_CPU_REQUEST_MILLICORES = 12  # the autoscaler's share of it is several times what a pod's probes cost
+POD_CPU_REQUEST_MILLICORES = 12  # the autoscaler's target is several times the CPU that a pod's probes use
 IDLE_TIMEOUT_S = 60.0
 WORK_PER_REQUEST = 6  # see loadtests/users/cpu.py
 MAX_REPLICAS = 4  # more pods that start together slow down those that serve, where the nodes share two CPUs
 BASE_RATE = 1.0  # requests a second
 PEAK_RATE = 10.0
 LATENCY_TARGET_S = 0.5  # the limit of p95 latency
-SAMPLING_LAG_S = 3.0  # by which a change of the pods may be seen after its first failed request
+SAMPLING_LAG_S = 3.0  # a change of the pods may be sampled this long after the first request that it fails
 POD_TRANSITION_S = 60.0  # for how long a pod that starts or stops may explain failed requests
 # For the user's own service, whose autoscaler probably has the default stabilization window of 300 s.
 OWN_SERVICE_BASE_RATE = 20.0
@@ -97,9 +97,12 @@ def _follow_schedule(context: LoadContext) -> tuple[Workload, float]:
     traffic = locust.traffic
     context.values["hold_s"] = traffic.hold
     context.wait(
-        "the load is at its peak", lambda: any(s.planned_requests >= traffic.peak for s in locust.seconds()), 60, 1.0
+        "the load is at its peak",
+        lambda: any(second.planned_requests >= traffic.peak for second in locust.seconds()),
+        60,
+        1.0,
     )
-    peak_start = next(float(s.t) for s in locust.seconds() if s.planned_requests >= traffic.peak)
+    peak_start = next(float(second.t) for second in locust.seconds() if second.planned_requests >= traffic.peak)
     context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)
     samples = context.samplers[subject.deployment].samples
     minimum = int(context.values.get("least", MIN_REPLICAS))
@@ -108,6 +111,7 @@ def _follow_schedule(context: LoadContext) -> tuple[Workload, float]:
 
 
 def _start(context: LoadContext) -> tuple[Workload, RunningTraffic]:
+    """Deploy or find the service, and start its traffic. Return the Deployment and the running Locust."""
     if context.variant == OWN_SERVICE_VARIANT:
         subject, traffic = _watch_own_service(context), _traffic_to(context.settings.app_url)
     else:
@@ -146,7 +150,9 @@ def _deploy_service(context: LoadContext) -> tuple[Workload, Traffic]:
         hold=total_s(scaling.until_ready()),
         cool=total_s(scaling.until_decision(scaling.down, steps=MAX_REPLICAS - MIN_REPLICAS)) + SETTLED_S,
     )
-    return subject, replace(traffic, shape="sawtooth", hold=120) if context.variant == "hasty" else traffic
+    if context.variant == "hasty":
+        traffic = replace(traffic, shape="sawtooth", hold=120)
+    return subject, traffic
 
 
 def _wait_until_idle(context: LoadContext, subject: Workload, target_cores: float) -> None:
@@ -201,7 +207,8 @@ def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, 
         evaluation.add_figure("shrunk", "it did not scale up, so it could not scale down", None, 0)
         return
     shrunk_at = track.first_time(peak_end + 1, lambda sample: sample.desired_replicas == sample.total == min_replicas)
-    steps = len(track.scaling_steps(peak_end)) + (shrunk_at is None)  # one more is due
+    # If it is not yet at its minimum, one more step is due.
+    steps = len(track.scaling_steps(peak_end)) + (shrunk_at is None)
     waits = recording.scaling.until_decision(recording.scaling.down, steps)
     if skipped_s := recording.values.get(scale_down_window.SKIPPED, 0):
         window_s = recording.scaling.down.stabilization_window_s
@@ -231,7 +238,11 @@ def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, 
 def _waive_accepted_errors(
     recording: Recording, evaluation: Evaluation, start: float, end: float = END_OF_TIME
 ) -> None:
-    """Waive the latest figure if accepted weaknesses of starting or stopping pods explain all of its failures."""
+    """Waive the figure that was added last if weaknesses that the policy accepts explain all its failed requests.
+
+    The weaknesses are pods that become Ready too early, and pods that cut off requests at shutdown. Such a weakness
+    explains the failures around the time at which a pod became Ready or was removed.
+    """
     track = recording.subject
     steps = list(pairwise(track.samples_between(recording.span[0])))
     times = {
@@ -277,6 +288,7 @@ def _watch_own_service(context: LoadContext) -> Workload:
 
 
 def _traffic_to(address: str) -> Traffic:
+    """Return the traffic with a fixed schedule for the user's own service at the URL `address`."""
     url = urlsplit(address)
     return Traffic(
         shape="step",

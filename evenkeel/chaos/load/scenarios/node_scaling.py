@@ -66,7 +66,7 @@ class NodeScaling(LoadScenario):
 def _workers(rest: Rest) -> list[Node]:
     """Return the Ready, schedulable worker nodes."""
     nodes = rest.items("/api/v1/nodes", Node)
-    return [n for n in nodes if n.ready and not n.control_plane and not n.spec.unschedulable]
+    return [node for node in nodes if node.ready and not node.control_plane and not node.spec.unschedulable]
 
 
 def _has_unschedulable_pod(context: LoadContext) -> bool:

@@ -109,8 +109,8 @@ def _evaluate_bad_version(
 ) -> None:
     """Add a figure for the pods of a bad version that became endpoints of the Service; none may."""
     samples = [sample for sample in track.samples_between(start, end) if sample.ready_endpoints is not None]
-    before = {p.name for sample in track.samples_between(start - 1.0, start) for p in sample.pods}
-    new = {p.name for sample in samples for p in sample.pods} - before
+    before = {pod.name for sample in track.samples_between(start - 1.0, start) for pod in sample.pods}
+    new = {pod.name for sample in samples for pod in sample.pods} - before
     served = {pod for sample in samples for pod in sample.ready_endpoints or ()} & new
     description = f"{version}: {len(served)} of {len(new)} new pod(s) got traffic in {len(samples)} reads"
     value = len(served) if new else None

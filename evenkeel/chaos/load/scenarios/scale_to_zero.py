@@ -51,7 +51,7 @@ class ScaleToZero(LoadScenario):
     def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
         track = recording.subject
         idle_at, ended, idle_again_at = (recording.mark_time(kind) or 0.0 for kind in ("ready", "ended", "recovered"))
-        began = next((float(s.t) for s in track.seconds if s.planned_requests), idle_at)
+        began = next((float(second.t) for second in track.seconds if second.planned_requests), idle_at)
         if any(sample.ready for sample in track.samples_between(idle_at, began)):
             evaluation.add_figure("cold-start", "a pod was still Ready when the first request came", None, 15)
             return

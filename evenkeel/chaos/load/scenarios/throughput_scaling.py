@@ -81,6 +81,7 @@ class ThroughputScaling(LoadScenario):
 
 
 def _measure(context: LoadContext, size: str, description: str) -> None:
+    """Let the load settle, and then record the start and the end of a measurement under the name `size`."""
     time.sleep(SETTLE_S)
     context.values[f"{size}_from"] = context.mark("acted", f"measuring {description}")
     time.sleep(MEASUREMENT_S)
@@ -91,5 +92,5 @@ def _throughput(recording: Recording, size: str) -> float:
     """Return the successful requests per second during the whole seconds of a measurement."""
     start = recording.values[f"{size}_from"]
     end = recording.values[f"{size}_to"]
-    successes = [s.ok for s in recording.subject.seconds if s.t >= start and s.t + 1 <= end]
+    successes = [second.ok for second in recording.subject.seconds if second.t >= start and second.t + 1 <= end]
     return sum(successes) / len(successes) if successes else 0.0
