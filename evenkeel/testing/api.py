@@ -687,8 +687,8 @@ class Chaos:
     def _for_another_application(self, *, has_locustfile: bool) -> Settings:
         """Return the run's settings for a test whose application is not the one of `--app`.
 
-        The run's URL and traffic are removed, because they belong to `--app`. If the run has a URL or a locustfile but
-        no `--app`, nobody can tell which application they are for, and the test fails.
+        The run's URL and traffic are removed, because they belong to `--app`. If the run has no `--app`, it is unclear
+        which application they are for, so the test fails if it would use them.
         """
         __tracebackhide__ = True
         settings = self._settings
@@ -725,6 +725,7 @@ def _same_application(run: Settings, test: Settings) -> bool:
 
     Two different Services count as different applications, even if they lead to the same workload.
     """
+    # A fault on dependencies without an application targets the caller of its first edge.
     targets_caller = test.edges and test.app == OPTIONS["app"].default
     named = {run.applications[0], test.named_edges[0].caller if targets_caller else test.applications[0]}
     if len(named) == 1:

@@ -419,6 +419,7 @@ class LocustClient(Client):
         self._traffic: UserTraffic | None = None
 
     def _start(self, *, disturbed: bool) -> float:
+        """Launch Locust, wait for its warm-up, and return the monotonic time from which its requests count."""
         __tracebackhide__ = True
         launched = time.monotonic()
         try:

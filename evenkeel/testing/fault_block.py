@@ -191,8 +191,8 @@ def _inject(block: Block) -> None:
 def _complete(block: Block, clients: Sequence[Client]) -> None:
     """Wait for whatever must happen before a fault that is still in place is rolled back.
 
-    A lasting fault waits until the clients have made calls. A fault with probes, and a gradual fault such as a rollout,
-    waits for the recovery. An earlier rollback would end the disruption before it was measured.
+    If the fault disrupts until its rollback, wait until the clients have made calls. If it has probes, or is gradual
+    like a rollout, wait for the recovery. An earlier rollback would end the disruption before it was measured.
     """
     __tracebackhide__ = True
     run = block.run

@@ -41,6 +41,10 @@ class ProbeClient(Client):
         self._sent: list[Sent] = []
 
     def _start(self, *, disturbed: bool) -> float:
+        """Start the probe pod, and wait until each request has succeeded once, or under a fault has ended once.
+
+        Return the monotonic time from which calls count.
+        """
         __tracebackhide__ = True
         try:
             # Under a fault, a wait for the first success would hide the outage.
@@ -75,6 +79,7 @@ class ProbeClient(Client):
         return self._stack.enter_context(sending)
 
     def _recorded(self) -> CallHistory:
+        """Return the calls of all requests so far as one history. This also updates `_sent`."""
         series = self._sender.series() if self._sender else []
         self._sent = [Sent(request.target, request.history.calls) for request in series]
         histories = [request.history for request in series]

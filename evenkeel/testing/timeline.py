@@ -83,6 +83,7 @@ def cluster_lines(changes: Iterable[Change]) -> list[Line]:
     The order is first, last, second, second to last and so on, so that `render` keeps the beginning and the end if it
     has to drop lines.
     """
+    # Each group has the line of its first change and the names of its objects. `latest` is keyed by kind and state.
     groups: list[tuple[Line, list[str]]] = []
     latest: dict[tuple[str, str], tuple[Line, list[str]]] = {}
     for change in sorted(changes, key=lambda change: change.at):

@@ -115,6 +115,7 @@ def _selector(labels: Mapping[str, str]) -> str:
 
 
 def _describe_mismatch(namespace: str, selector: str, leaders: list[Pod]) -> str:
+    """Return the error message for finding no leader or several `leaders`, with advice."""
     if leaders:
         names = ", ".join(pod.name for pod in leaders)
         return f"several pods in namespace {namespace} are leaders ({names}); give a --leader that matches only one"

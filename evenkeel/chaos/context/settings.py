@@ -195,7 +195,8 @@ def _load_profile(
 def option_names() -> set[str]:
     """Return the names of the options that `from_options` accepts."""
     derived = {*_FIELDS_BY_OPTION.values(), "context_named_by_user", "policy_traffic", "must_survive", "max_outage_s"}
-    return set(Settings.__struct_fields__) - derived - {"on", "start_directory", "environment"} | set(_FIELDS_BY_OPTION)
+    named_like_their_option = set(Settings.__struct_fields__) - derived - {"on", "start_directory", "environment"}
+    return named_like_their_option | set(_FIELDS_BY_OPTION)
 
 
 def from_options(options: Mapping[str, Any]) -> Settings:

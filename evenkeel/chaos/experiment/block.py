@@ -157,6 +157,7 @@ class Block:
             self._choose_victim()
 
     def _choose_victim(self) -> None:
+        """Start the observer and the clients, choose the victim, record its rollback, and watch it for changes."""
         run = self.run
         with self._step():
             preparation.start_observer(run)

@@ -72,6 +72,7 @@ def deploy_scraped_gateway(context: LoadContext, retries: int = GATEWAY_RETRIES)
 
 
 def _install(context: LoadContext) -> None:
+    """Install the locally built KEDA after recording its removal, and wait until it serves external metrics."""
     keda = clusters.addon("keda")
     if keda is None:
         raise NotApplicableError("KEDA is not built on this machine yet: run `make keda`, about ten minutes on 2 cores")

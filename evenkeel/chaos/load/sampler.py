@@ -157,6 +157,7 @@ class Sampler:
         self._thread.join(10)
 
     def _watch(self) -> None:
+        """Append a sample at each interval until the sampler is stopped. A failed read gives a sample with an error."""
         due = time.monotonic()
         metrics_read_at = 0.0
         cores = dict[str, float]()

@@ -24,6 +24,7 @@ def to_series(track: ServiceRecording, origin: float) -> Series:
 
 
 def _points(track: ServiceRecording, origin: float) -> list[Point]:
+    """Return one point for each second from the first recorded second to the last, including empty seconds."""
     seconds = {stats.t: stats for stats in track.seconds}
     samples = {math.floor(sample.at): sample for sample in track.samples_between()}  # the last one of each second
     recorded_seconds = seconds.keys() | samples.keys()

@@ -158,6 +158,7 @@ def _live_checks(run: ExperimentRun, measurement: Measurement) -> list[Check]:
 
 
 def _cluster_events(run: ExperimentRun, measurement: Measurement) -> ClusterEvents:
+    """Return what the observer saw: the steps of the recovery, its own polls, and changes of leaders."""
     observer = run.observer
     return ClusterEvents(
         steps=recovery_steps(run.fault.observers, run.observed) if run.times.injected < NEVER else (),

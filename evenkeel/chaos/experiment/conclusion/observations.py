@@ -18,6 +18,7 @@ def fault_checks(run: ExperimentRun) -> list[Check]:
 
 
 def _evaluate(run: ExperimentRun, check: During) -> list[Check]:
+    """Return the results of one check. A result that passed becomes unknown if the check's pollers had a gap."""
     try:
         results = check.evaluate(run.observed)
     except ClusterError as error:

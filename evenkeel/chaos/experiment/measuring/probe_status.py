@@ -42,6 +42,7 @@ class ProbeStatus(Clients):
         return self._unsteady(clients.current_recordings(self.run, self.measurement))
 
     def last_api_failure(self) -> float:
+        """Return the monotonic time of the last failed probe of the API, or negative infinity if none has failed."""
         return max(
             (
                 sample.scheduled

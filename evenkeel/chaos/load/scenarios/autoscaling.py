@@ -254,7 +254,10 @@ def _waive_accepted_errors(
     accepted = [cause for cause in times if cause in recording.values]
     changes = [at for cause in accepted for at in times[cause]]
     failures = [second.t for second in track.seconds_between(start, end) if second.failed]
-    is_explained = all(any(-SAMPLING_LAG_S <= t - at <= POD_TRANSITION_S for at in changes) for t in failures)
+    is_explained = all(
+        any(-SAMPLING_LAG_S <= failed_at - changed_at <= POD_TRANSITION_S for changed_at in changes)
+        for failed_at in failures
+    )
     if is_explained and (errors := evaluation.figures[-1]).verdict == FAIL:
         reason = f"accepted as {' or '.join(accepted)}"
         evaluation.figures[-1] = replace(errors, budget=None, verdict=Verdict.WAIVED, why=reason)
