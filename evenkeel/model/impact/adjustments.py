@@ -20,10 +20,16 @@ SCALED_FROM_ZERO = "KEDA scales it from zero, so the number of its pods depends 
 
 
 def adjust(cells: Sequence[Cell], backend: Backend, snapshot: Snapshot) -> list[Cell]:
-    """Return the cells with `?` for each `ok` that is in doubt."""
+    """Return the cells, changed to unknown where the simulated result can't be trusted.
+
+    An outage becomes unknown if something that the manifests don't show may prevent it. An `ok` cell becomes unknown if
+    KEDA scales the backend from zero, if the pods exceed a quota, or if one of its objects may be rejected.
+    """
     cells = [unseen_remedies.with_doubt(cell, backend, snapshot) for cell in cells]
     doubt = SCALED_FROM_ZERO if is_idle(backend) else _exceeded_quota(backend, snapshot)
-    doubt = doubt or rejected_objects.doubt(snapshot, (*backend.services, *(each.object for each in backend.workloads)))
+    if not doubt:
+        objects = (*backend.services, *(workload.object for workload in backend.workloads))
+        doubt = rejected_objects.doubt(snapshot, objects)
     return [
         replace(cell, effect=Effect.UNKNOWN, reason=doubt, reason_code=ReasonCode.NOT_MODELLED)
         if doubt and cell.effect is Effect.OK
@@ -38,11 +44,12 @@ def is_idle(backend: Backend) -> bool:
 
 
 def is_stopped(backend: Backend) -> bool:
-    """Return whether a Service remains for workloads that are scaled to zero, and that nothing starts on demand."""
+    """Return whether the backend has a Service, but all its workloads are scaled to zero and don't start on demand."""
     if backend.pods or not (backend.services and backend.workloads):
         return False
     return not any(
-        starts_on_demand(each) or desired_replicas(each) or not each.replicated for each in backend.workloads
+        starts_on_demand(workload) or desired_replicas(workload) or not workload.replicated
+        for workload in backend.workloads
     )
 
 
@@ -54,7 +61,10 @@ def starts_on_demand(workload: Workload) -> bool:
 
 
 def is_scaled_from_zero(backend: Backend) -> bool:
-    """Return whether KEDA starts the backend's pods on demand. In a cluster, that matters only while it has some."""
+    """Return whether KEDA starts the backend's pods on demand.
+
+    In a live cluster, the result is true only while the backend has pods.
+    """
     return any(
         workload.scaled_to_zero and workload.is_started_by_keda and (backend.pods or not workload.snapshot.live)
         for workload in backend.workloads
@@ -64,7 +74,9 @@ def is_scaled_from_zero(backend: Backend) -> bool:
 def _exceeded_quota(backend: Backend, snapshot: Snapshot) -> str:
     """Return why some of the pods in the manifests would never be created, or an empty string."""
     own_namespace = backend.services[0].namespace if backend.services else backend.workloads[0].namespace
-    for namespace, quota, resource in () if snapshot.live else snapshot.derive(quota_excess):
+    if snapshot.live:
+        return ""
+    for namespace, quota, resource in snapshot.derive(quota_excess):
         if namespace == own_namespace:
             return f"the pods of the namespace exceed {resource} of {quota}, so some are never created; raise the quota"
     return ""

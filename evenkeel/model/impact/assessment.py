@@ -31,13 +31,20 @@ from evenkeel.model.software.shared_data import SharedData, data_shared_in_surge
 HANDOVER_S = 5.0
 """The assumed seconds from the graceful end of a leader until a Service selects the next one."""
 MAX_VARIANTS = 16
-"""How often a contested disruption is simulated, with different orders of events, in a small cluster."""
+"""The most simulations of a contested disruption, whose outcome depends on the order of events or the choice of nodes.
+
+Each of these simulations is called a variant.
+"""
 VARIANT_BUDGET = 20_000
-"""The product of variants and pods of a cluster, which reduces the variants for large clusters to at least two."""
+"""The limit on the number of variants times the number of pods. A large cluster gets fewer variants, but at least 2."""
 
 
 class Impact(NamedTuple):
-    """`outage` is what callers inside the cluster see. `overall` is the service's cell, such as a blocked drain."""
+    """The two estimates of what one disruption does to one backend.
+
+    `outage` is what callers inside the cluster see, and is passed on to them. `overall` is shown in the backend's own
+    cell. It also covers clients outside the cluster, and a drain or rollout that is blocked.
+    """
 
     overall: Estimate = NO_IMPACT
     outage: Estimate = NO_IMPACT
@@ -53,17 +60,24 @@ def assess(cluster: Cluster, disruption: Disruption, scenario: Scenario) -> dict
         return combine_alternatives([{}, read_timeline(simulate(cluster, disruption, 1), cluster, scenario, target)])
     timeline = simulate(cluster, disruption)
     timelines = [timeline, *(simulate(cluster, disruption, variant) for variant in other_variants(timeline, cluster))]
-    return combine_alternatives([read_timeline(each, cluster, scenario, target) for each in timelines])
+    return combine_alternatives([read_timeline(simulated, cluster, scenario, target) for simulated in timelines])
 
 
 def other_variants(nominal: Timeline, cluster: Cluster) -> range:
-    """Return the variants to simulate besides the nominal one. There are none unless that is contested."""
+    """Return the numbers of the variants to simulate after variant 0, which produced the `nominal` timeline.
+
+    The range is empty unless that timeline is contested, which means that another order of events or another choice of
+    nodes may end differently.
+    """
     count = max(2, min(MAX_VARIANTS, VARIANT_BUDGET // max(1, cluster.pod_count)))
     return range(1, count if nominal.contested else 1)
 
 
 def combine_alternatives(alternatives: Sequence[Mapping[str, Impact]]) -> dict[str, Impact]:
-    """Return the worst of several courses that the same event may take. It is `possible` unless all are as bad."""
+    """Return the worst impact on each backend among several ways in which the same disruption may go.
+
+    An impact is marked as `possible` if it is milder in one of the alternatives.
+    """
     if len(alternatives) == 1:
         return dict(alternatives[0])
     combined = {}
@@ -74,14 +88,21 @@ def combine_alternatives(alternatives: Sequence[Mapping[str, Impact]]) -> dict[s
 
 
 def _worst_alternative(estimates: Sequence[Estimate]) -> Estimate:
+    """Return the estimate with the worst effect, marked as `possible` if the effect is not the same in every case."""
     worst = max(estimates, key=lambda estimate: estimate.severity.rank)
     varies = any(estimate.severity.rank != worst.severity.rank for estimate in estimates)
-    varies |= any(each.possible and each.system for each in estimates)  # there, only the loss of the leader matters
+    # A system with a leader is down only if the lost pod was the leader, which no variant can decide.
+    varies |= any(estimate.possible and estimate.system for estimate in estimates)
     return replace(worst, possible=True) if varies and worst.effect is not Effect.UNKNOWN else worst
 
 
 def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, target: str) -> dict[str, Impact]:
-    """Return the impact on each backend, by its key, that is affected in one timeline."""
+    """Return the impact on each backend that the timeline affects, by the backend's key.
+
+    The estimate starts from the changes to the backend's endpoints. It is then made worse by an overload, lost data or
+    a blocked operation, or made unknown if it depends on something that is not modelled. `target` names the disrupted
+    pod, node or zone, and is empty for manifests.
+    """
     involved: dict[Backend, dict[Owner, None]] = {
         backend: dict.fromkeys(change.pod.owner for change in changes) for backend, changes in timeline.changes.items()
     }
@@ -97,18 +118,21 @@ def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, targ
             involved.setdefault(backend, {})[owner] = None
     impacts = {}
     for backend, owners in involved.items():
+        # `outage` is for callers inside the cluster. `overall` adds external clients and blocked operations.
         outage = _outage(backend, timeline, cluster, scenario, target) if backend.serving else NO_IMPACT
         overall = outage
-        if (backend.node_health_checked and outage is not NO_IMPACT) or _is_dropped_by_proxy(backend, timeline):
+        balancer_reacts = backend.node_health_checked and outage is not NO_IMPACT
+        if balancer_reacts or _is_dropped_by_proxy(backend, timeline):
             overall = _outage(backend, timeline, cluster, scenario, target, from_outside=True)
         if backend.pods_for_load > 1:
-            outage, overall = (
-                with_overload(each, backend, timeline, cluster, scenario, target) for each in (outage, overall)
-            )
+            outage = with_overload(outage, backend, timeline, cluster, scenario, target)
+            overall = with_overload(overall, backend, timeline, cluster, scenario, target)
         if backend.pods and backend.pods[0].owner.setbacks:
-            outage, overall = (with_lost_data(each, backend, timeline, target) for each in (outage, overall))
+            outage = with_lost_data(outage, backend, timeline, target)
+            overall = with_lost_data(overall, backend, timeline, target)
         if backend.doubt is not None and _exceeds(backend.doubt, backend, timeline):
-            outage, overall = (_in_doubt(each, backend.doubt, target) for each in (outage, overall))
+            outage = _in_doubt(outage, backend.doubt, target)
+            overall = _in_doubt(overall, backend.doubt, target)
         for owner in filter(shared_data.__contains__, owners):
             overall = _with_shared_data(overall, owner, shared_data[owner], target)
         if timeline.blocked:
@@ -129,7 +153,7 @@ def _is_dropped_by_proxy(backend: Backend, timeline: Timeline) -> bool:
 
 
 def _exceeds(doubt: Doubt, backend: Backend, timeline: Timeline) -> bool:
-    """Return whether the backend loses a pod, and then lacks more than it is known to tolerate."""
+    """Return whether the backend loses a pod and then lacks more pods than `doubt` says that it tolerates."""
     missing = len(backend.pods) - backend.serving
     for change in timeline.changes.get(backend, ()):
         lost = (change.old is Traffic.SERVING) - (change.new is Traffic.SERVING)
@@ -140,7 +164,10 @@ def _exceeds(doubt: Doubt, backend: Backend, timeline: Timeline) -> bool:
 
 
 def _in_doubt(estimate: Estimate, doubt: Doubt, target: str) -> Estimate:
-    """Return an unknown estimate, unless the service is down whatever the doubt."""
+    """Return an unknown estimate with the doubt's reason, unless `estimate` is already a total outage or stuck.
+
+    The outage during a leader election also becomes unknown if a new leader may not end it.
+    """
     if estimate.effect in (Effect.OUT, Effect.STUCK) and not (estimate.system and doubt.outlasts_election):
         return estimate
     return Estimate(Effect.UNKNOWN, 0, 1.0, target, reason=Reason(doubt.code, doubt.reason))
@@ -155,7 +182,10 @@ def _with_shared_data(estimate: Estimate, owner: Owner, data: SharedData, target
 
 
 def _unless_certain(estimate: Estimate, owner: Owner, target: str) -> Estimate:
-    """Return an unknown estimate, unless the service is down with any update strategy of the owner."""
+    """Return an unknown estimate for an owner whose update strategy is unknown, because a dump has only its pods.
+
+    The total outage of an owner with one replica is returned unchanged.
+    """
     if estimate.effect is Effect.OUT and owner.replicas == 1:
         return estimate
     reason = Reason(ReasonCode.UNREADABLE, f"{owner.reference} is not in the dump, only its pods")
@@ -165,19 +195,29 @@ def _unless_certain(estimate: Estimate, owner: Owner, target: str) -> Estimate:
 def _outage(
     backend: Backend, timeline: Timeline, cluster: Cluster, scenario: Scenario, target: str, from_outside: bool = False
 ) -> Estimate:
-    """Return the outage that clients see. A load balancer in front may notice a failed node before Kubernetes does."""
+    """Return the outage that the backend's clients see in the timeline, with its causes, or `NO_IMPACT`.
+
+    With `from_outside`, the clients are those outside the cluster. Their load balancer may notice a failed node before
+    Kubernetes does, and their proxy may stop using a terminating pod at once.
+    """
     changes = timeline.changes.get(backend, ())
     outage = worst_outage(backend, changes, from_outside=from_outside) if changes else None
-    if outage is None or (outage.fraction < 1 and not backend.gets_requests):  # background work goes on with fewer pods
+    # A backend that gets no requests only does background work, which goes on with fewer pods.
+    if outage is None or (outage.fraction < 1 and not backend.gets_requests):
         return _leader_failure(backend, timeline, target)
     trigger = outage.first.trigger
     seconds = outage.seconds
     if outage.fraction < 1 and trigger is Trigger.NODE_FAILED and from_outside and backend.node_health_checked:
         seconds = cluster.timings.load_balancer_detection_s
-    effect = Effect.PART if outage.fraction < 1 else Effect.STUCK if isinf(seconds) else Effect.OUT
+    if outage.fraction < 1:
+        effect = Effect.PART
+    elif isinf(seconds):
+        effect = Effect.STUCK
+    else:
+        effect = Effect.OUT
     possible = (
-        (effect is Effect.PART and trigger is Trigger.PROXY_EXITED)  # up to the application
-        or trigger is Trigger.NOT_LISTENING  # it may listen before its endpoint is in use
+        (effect is Effect.PART and trigger is Trigger.PROXY_EXITED)  # it depends on how the application reacts
+        or trigger is Trigger.NOT_LISTENING  # the process may listen before the first request arrives
         or (backend.serving > 1 and diagnosis.registers_late(backend, timeline))
         or (isinf(seconds) and backend.serving > 0 and _may_be_avoided(outage.first.pod.owner, timeline, cluster))
     )
@@ -190,13 +230,17 @@ def _outage(
     estimate = local_routing.as_seen_by_callers(estimate, backend, changes, scenario)
     if effect is not Effect.PART or (backend.election is None and seconds > NEGLIGIBLE_OUTAGE_S):
         return estimate
-    return worst_estimate(
-        [estimate if seconds > NEGLIGIBLE_OUTAGE_S else NO_IMPACT, _leader_failure(backend, timeline, target)]
-    )
+    # The outage is partial, and it is either negligible or may be outweighed by the loss of a leader.
+    partial_outage = estimate if seconds > NEGLIGIBLE_OUTAGE_S else NO_IMPACT
+    return worst_estimate([partial_outage, _leader_failure(backend, timeline, target)])
 
 
 def _leader_failure(backend: Backend, timeline: Timeline, target: str) -> Estimate:
-    """Return the outage if a member that ended abruptly was the leader. One that is deleted hands over first."""
+    """Return the `possible` outage while a replicated system changes its leader, or `NO_IMPACT`.
+
+    If a member ends abruptly and was the leader, the others must hold an election. A leader that is deleted hands over
+    its role first, which causes an outage only if the Service selects just the leader.
+    """
     election = backend.election
     if election is None:
         return NO_IMPACT
@@ -221,6 +265,7 @@ def _leader_failure(backend: Backend, timeline: Timeline, target: str) -> Estima
 def _blockages(
     owners: Iterable[Owner], timeline: Timeline, cluster: Cluster, scenario: Scenario, target: str
 ) -> Iterable[Estimate]:
+    """Yield a `stuck` estimate for each of the owners that keeps the drain or rollout from finishing."""
     for owner in owners:
         if obstacle := timeline.blocked.get(owner):
             all_causes = diagnosis.blockage_causes(obstacle, timeline, scenario)
@@ -234,7 +279,11 @@ def _is_unschedulable(owner: Owner, timeline: Timeline) -> bool:
 
 
 def _may_be_avoided(owner: Owner, timeline: Timeline, cluster: Cluster) -> bool:
-    """Return whether a pod of the owner is stuck by the scheduler's choice, or only because the nodes are made up."""
+    """Return whether the owner's stuck pod might not be stuck in reality.
+
+    That is so if the scheduler could have chosen a better node, or if the pod has no node-local volume and fits on none
+    of the nodes that were made up for an audit of manifests.
+    """
     if owner in timeline.obstacles and timeline.obstacles[owner].by_chance:
         return True
     if not cluster.from_manifests or not _is_unschedulable(owner, timeline):
@@ -243,7 +292,11 @@ def _may_be_avoided(owner: Owner, timeline: Timeline, cluster: Cluster) -> bool:
 
 
 def _earned(estimate: Estimate, owners: Iterable[Owner], timeline: Timeline, cluster: Cluster, target: str) -> Estimate:
-    """Return the estimate, or an unknown one if it rests on something that was not modelled or not read."""
+    """Return the estimate if the simulation can support it, and otherwise an unknown estimate with the reason.
+
+    An estimate is not supported if it depends on something about the `owners` that was not modelled or not read, such
+    as an operator's reaction, the admission of a new pod, or the real nodes.
+    """
     for owner in owners:
         if owner.workload is not None and (doubt := owner.workload.replicas_doubt):
             return Estimate(
@@ -265,7 +318,7 @@ def _earned(estimate: Estimate, owners: Iterable[Owner], timeline: Timeline, clu
             reason = cluster.unknown_admission
         elif estimate.effect is Effect.STUCK and _is_unschedulable(owner, timeline):
             if len(cluster.state.nodes) == 1 and cluster.unknown_nodes and not estimate.blocked:
-                return replace(estimate, possible=True)  # it is down, and nothing shows a node to come back on
+                return replace(estimate, possible=True)  # no other node is known on which it could recover
             reason = cluster.unknown_nodes
         if reason:
             return Estimate(Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=reason)

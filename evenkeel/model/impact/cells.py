@@ -32,10 +32,14 @@ _EARLY_STOPS = frozenset({CauseCode.PROXY_EXITS_FIRST, CauseCode.STOPS_BEFORE_DE
 
 
 class CellBuilder:
-    """Builds the cells of the services in one tier. All their rows share the `ok` cells."""
+    """Builds the cells of the services in one tier.
+
+    In its methods, `objective` is the service's key under `budgets` in the policy, such as `app`, `dns`, or the name of
+    a product that elects a leader. `ok` cells are cached, so that the rows share them.
+    """
 
     def __init__(self, snapshot: Snapshot, profile: Profile, tier: str, owners: Mapping[str, str]) -> None:
-        """`owners` has the team that owns a workload, by the workload's reference."""
+        """`owners` maps the reference of each workload to the team that owns it."""
         self._snapshot = snapshot
         self._profile = profile
         self._tier_name = tier
@@ -59,10 +63,10 @@ class CellBuilder:
         estimates: Sequence[Estimate],
         by_target: Mapping[str, Estimate] | None = None,
     ) -> Cell:
-        """Return the cell for the worst of the estimates.
+        """Return the cell for the worst of the estimates. `by_target` has the estimate for each node or zone.
 
-        It is not `ok` if an object in `namespace` that could change the outcome was not decoded. If a dependency is
-        worse than the service itself, the service's own causes are listed after it.
+        The cell is unknown instead of `ok` if an object in `namespace` that could change the outcome was not decoded.
+        If a dependency is worse than the service itself, the service's own causes are listed after the dependency's.
         """
         ok_cell = self._ok_cell(scenario, objective)
         worst = self._worst(estimates, ok_cell, objective) if estimates else NO_IMPACT
@@ -86,19 +90,20 @@ class CellBuilder:
             reason_code=worst.reason.code if worst.reason else ReasonCode.NONE,
             chain=list(worst.chain),
             blocked=worst.blocked,
-            by_target={name: _target_impact(each) for name, each in by_target.items()} if by_target else None,
+            by_target={name: _target_impact(estimate) for name, estimate in by_target.items()} if by_target else None,
         )
 
     def with_doubt(self, cell: Cell, objective: str, doubt: Estimate, by_target: Mapping[str, Estimate]) -> Cell:
-        """Return the cell with a `possible` partial outage that is due to behavior which no manifest shows.
+        """Return the cell combined with `doubt`, a `possible` outage due to behavior that no manifest shows.
 
-        The doubt replaces `ok` and a shorter partial outage, in the cell and for each target. It hides nothing else.
-        After the outage of a dependency, a race in the service's own termination is listed as a further cause.
+        The doubt replaces an `ok` result or a shorter partial outage, both in the cell and for each node or zone in
+        `by_target`. It never turns a cell that exceeds its limit into one that does not. If the cell shows the outage
+        of a dependency, a race in the service's own termination is added as a further cause.
         """
         targets = dict(cell.by_target or {})
-        for name, each in by_target.items():
-            if name not in targets or _is_milder(targets[name], each):
-                targets[name] = _target_impact(each)
+        for name, target_doubt in by_target.items():
+            if name not in targets or _is_milder(targets[name], target_doubt):
+                targets[name] = _target_impact(target_doubt)
         if _is_milder(cell, doubt):
             doubted = self.worst_of(cell.scenario, objective, "", [doubt])
             if doubted.exceeds_limit or not cell.exceeds_limit:
@@ -109,7 +114,11 @@ class CellBuilder:
         return replace(cell, by_target=targets) if cell.by_target else cell
 
     def _worst(self, estimates: Sequence[Estimate], ok_cell: Cell, objective: str) -> Estimate:
-        """Return the same worst case in every tier, unless it is within its limit and would hide one that is not."""
+        """Return the estimate that the cell shows.
+
+        The choice uses the limit that applies without a tier, so that it is normally the same in every tier. If the
+        chosen estimate is within this tier's limit while others exceed it, the worst of those others is returned.
+        """
 
         def exceeds_limit(estimate: Estimate) -> bool:
             if estimate.effect in (Effect.OK, Effect.UNKNOWN):
@@ -127,37 +136,48 @@ class CellBuilder:
         return replace(cause, owner=self._owners[cause.object]) if cause.object in self._owners else cause
 
     def _only_default_elections(self, estimates: Sequence[Estimate], ok_cell: Cell, objective: str) -> bool:
-        """Return whether a default limit is exceeded only by elections that take their product's default time."""
-        elections = [each for each in estimates if each.system]
+        """Return whether the limit is exceeded only by leader elections that take their product's default time.
+
+        Such a cell gets no limit. The result is false if the policy sets a limit of its own that could apply.
+        """
+        elections = [estimate for estimate in estimates if estimate.system]
         if self._tier.max_outage is not None or not elections:
             return False
         objectives = [(fault_of(ok_cell.scenario), objective)]
-        objectives += [(fault, each.system) for fault in LEADER_FAULTS.values() for each in elections]
+        objectives += [(fault, election.system) for fault in LEADER_FAULTS.values() for election in elections]
         if not all(self._profile.budget_by_default(fault, target) for fault, target in objectives):
             return False
-        limits = ((each, self._limit_s(each, ok_cell, objective)) for each in estimates)
-        too_long = [each for each, limit_s in limits if limit_s is not None and each.duration_s > limit_s]
+        limits = ((estimate, self._limit_s(estimate, ok_cell, objective)) for estimate in estimates)
+        too_long = [estimate for estimate, limit_s in limits if limit_s is not None and estimate.duration_s > limit_s]
         return bool(too_long) and all(
-            each.system in ELECTIONS and each.duration_s <= ELECTIONS[each.system].default_timeout_s
-            for each in too_long
+            estimate.system in ELECTIONS and estimate.duration_s <= ELECTIONS[estimate.system].default_timeout_s
+            for estimate in too_long
         )
 
     def _limit_s(self, estimate: Estimate, ok_cell: Cell, objective: str) -> float | None:
-        """Return the limit for the estimate, or None if it has none."""
+        """Return the longest outage in seconds that is allowed for the estimate, or None if there is no limit.
+
+        This is the limit in `ok_cell`, with the exceptions below. They don't apply to an outage without an end, or in a
+        tier that sets `max_outage`.
+        """
         limit_s = ok_cell.allowed_s
         if limit_s is None or isinf(estimate.duration_s) or self._tier.max_outage is not None:
             return limit_s
-        stops_too_early = any(cause.code in _EARLY_STOPS for cause in estimate.causes[:1])
+        stops_too_early = bool(estimate.causes) and estimate.causes[0].code in _EARLY_STOPS
         if estimate.effect is Effect.PART and not self._snapshot.live and not stops_too_early:
             return None  # how soon a dead pod stops getting requests is not up to a manifest
         if estimate.chain and estimate.system:  # a failover that the policy accepts is also accepted for its callers
             limit_s = max(limit_s, self._ok_cell(ok_cell.scenario, estimate.system).allowed_s or 0)
         is_default = bool(self._profile.budget_by_default(fault_of(ok_cell.scenario), objective))
         if is_default and estimate.assumes_startup and not estimate.possible and estimate.duration_s <= limit_s:
-            return 0  # only the assumption would keep a certain outage in every rollout within the limit
-        return None if _is_beyond_manifests(estimate) and is_default and estimate.duration_s > limit_s else limit_s
+            # Every rollout causes this outage, and it is within the limit only because of an assumed startup time.
+            return 0
+        if _is_beyond_manifests(estimate) and is_default and estimate.duration_s > limit_s:
+            return None
+        return limit_s
 
     def _new_ok_cell(self, scenario: Scenario, objective: str) -> Cell:
+        """Return an `ok` cell with the scenario's limit, and with the id of the fault that tests it if there is one."""
         fault = fault_of(scenario)
         allowed_s = self._allowed_s(scenario, objective, self._tier_name)
         is_untested = scenario in SCENARIOS and not SCENARIOS[scenario].fault
@@ -171,27 +191,37 @@ class CellBuilder:
         """Return the unread input that could change an `ok` cell, or an empty string if there is none."""
         evicts = scenario in SCENARIOS and SCENARIOS[scenario].evicts
         kinds = _KINDS_OF_ALL_SCENARIOS | _KINDS_OF_EVICTIONS if evicts else _KINDS_OF_ALL_SCENARIOS
-        # The simulation infers the workloads that a dump lacks, and knows when admission matters.
+        # Few kinds matter here if a dump omits them: the simulation infers missing workloads from their pods, and
+        # reports by itself when a result depends on admission.
         kinds_not_dumped = {"Service", "PodDisruptionBudget"} if evicts else {"Service"}
         for problem in self._snapshot.problems:
-            # A broken part of a dump may hold any kind. One of manifests has a row of its own, like a gap.
+            # An unreadable part of a dump may hold objects of any kind. In manifests, an unreadable part of unknown
+            # kind gets a row of its own instead.
             is_relevant = problem.kind or self._snapshot.source == "dump"
             if is_relevant and could_hold(problem, kinds_not_dumped if problem.not_dumped else kinds, [namespace]):
                 return redact.text(str(problem))
-        for gap in self._snapshot.gaps if evicts and not self._snapshot.live else ():
-            if gap.kinds and could_hold(gap, ["PodDisruptionBudget"], [namespace]):
-                return f"{gap.name}: {gap.reason}"
+        if evicts and not self._snapshot.live:
+            for gap in self._snapshot.gaps:
+                if gap.kinds and could_hold(gap, ["PodDisruptionBudget"], [namespace]):
+                    return f"{gap.name}: {gap.reason}"
         return ""
 
 
 def _is_milder(impact: Cell | TargetImpact, doubt: Estimate) -> bool:
+    """Return whether `doubt` should replace `impact`, because the impact is `ok` or a shorter partial outage.
+
+    A termination race replaces only `ok`.
+    """
     if impact.effect is not Effect.PART or doubt.causes[0].code in TERMINATION_RACES:
         return impact.effect is Effect.OK
     return impact.seconds is not None and impact.seconds < doubt.duration_s
 
 
 def _is_beyond_manifests(estimate: Estimate) -> bool:
-    """Return whether no workload can avoid the impact: it has no remedy, or Kubernetes has yet to notice a failure."""
+    """Return whether no change to a workload can avoid the impact.
+
+    That is so if its root cause has no remedy, or if some requests fail only until Kubernetes notices a failed node.
+    """
     if not estimate.causes:
         return False
     cause = estimate.causes[0]

@@ -1,4 +1,4 @@
-"""Which version of Kubernetes a patch is for, and what that version does not know yet.
+"""Finds the cluster's version of Kubernetes, and removes the fields from a patch that this version doesn't support.
 
 Source: Kubernetes documentation, "Feature Gates" and "Feature Gates (removed)".
 """
@@ -27,11 +27,11 @@ _OPTIONAL_SINCE_MINOR = {
     ("topologySpreadConstraints", "matchLabelKeys"): 27,
     ("podAffinityTerm", "matchLabelKeys"): 31,
 }
-"""The fields that a patch can do without, by the name of their parent and their own."""
+"""The first minor version that supports each optional field of a patch, by (parent field, field)."""
 
 
 class Bound(NamedTuple):
-    """The last minor version that serves `api_version`, which the object with this `reference` has."""
+    """An upper bound on the cluster's version: the object `reference` uses `api_version`, last served in 1.`minor`."""
 
     minor: int
     api_version: str
@@ -39,7 +39,7 @@ class Bound(NamedTuple):
 
 
 def upper_bound(snapshots: Iterable[Snapshot]) -> Bound | None:
-    """Return the newest version to which all objects can be applied, or None if a current one serves them all."""
+    """Return the newest Kubernetes version that serves the APIs of all objects, or None if none uses a removed API."""
     bounds = (
         Bound(minor - 1, obj.api_version, obj.reference)
         for snapshot in snapshots
@@ -64,7 +64,7 @@ def cluster_minor(snapshot: Snapshot) -> int | None:
 
 
 def needed_minor(patch: Patch) -> int:
-    """Return the first minor version that knows what a patch can't do without, or 0 if all do."""
+    """Return the first minor version that supports the essential fields of the patch, or 0 if every version does."""
     if patch.new and patch.manifest["kind"] == "PodDisruptionBudget":
         return _BUDGET_SINCE_MINOR
     return _SPREAD_SINCE_MINOR if get_nested(patch.manifest, "spec.template.spec.topologySpreadConstraints") else 0
@@ -74,9 +74,9 @@ def for_cluster(patch: Patch, snapshot: Snapshot) -> Patch | None:
     """Return a patch in a form that the cluster accepts, or None if there is none."""
     if (minor := snapshot.derive(cluster_minor)) is None:
         return patch
-    return (
-        replace(patch, manifest=without_newer_fields(patch.manifest, minor)) if needed_minor(patch) <= minor else None
-    )
+    if needed_minor(patch) > minor:
+        return None
+    return replace(patch, manifest=without_newer_fields(patch.manifest, minor))
 
 
 def without_newer_fields(value: Any, minor: int | None, name: str = "") -> Any:

@@ -29,11 +29,14 @@ _SIMULATED_AS = {Scenario.CONTROL_PLANE: Scenario.NODE, Scenario.UPGRADE: Scenar
 
 @dataclass
 class Column:
-    """The impact of one scenario, by the keys of the affected backends.
+    """The impact of one scenario on the affected backends. Each dictionary is indexed by the backend's key.
 
-    `candidates` has the estimates among which a cell is the worst. `by_target` has the worst one for each node or zone,
-    and is None if that was not kept. If `unknown` is set, it says why the scenario could not be simulated.
-    `doubts` and `doubts_by_target` have the same for what may also fail, by behavior that no manifest shows.
+    `candidates` has all estimates for a backend, and its cell shows the worst of them. `by_target` has the worst
+    estimate for each node or zone, and is None if those were not kept. If `unknown` is set, it says why the scenario
+    could not be simulated.
+
+    `doubts` has the longest `possible` outage that depends on behavior which no manifest shows, such as a race when a
+    pod terminates. `doubts_by_target` has such an outage for each node or zone.
     """
 
     candidates: dict[str, list[Estimate]] = field(default_factory=lambda: defaultdict(list))
@@ -44,8 +47,10 @@ class Column:
 
 
 class Columns:
-    """Computes the columns for the placements of one snapshot. Scenarios share the simulations that they have in
-    common.
+    """Computes the columns of the failure matrix for one snapshot.
+
+    For manifests, the model has several clusters, each with another placement of the pods. For a real cluster, a
+    disruption that belongs to several scenarios is simulated only once.
     """
 
     def __init__(self, model: Model, profile: Profile, graph: ServiceGraph) -> None:
@@ -64,12 +69,13 @@ class Columns:
         return column
 
     def _simulate(self, scenario: Scenario) -> Column | None:
+        """Simulate every disruption of the scenario and return the column, or None if the scenario does not apply."""
         model = SCENARIOS.get(scenario)
         if model is None:
             return None
         cluster = self._clusters[0]
         try:
-            disruptions = [list(model.disruptions(each)) for each in self._clusters]
+            disruptions = [list(model.disruptions(placement)) for placement in self._clusters]
         except NotApplicable:
             return None
         except Unreadable as error:
@@ -78,7 +84,7 @@ class Columns:
             return Column(unknown=cluster.unknown_budgets)
         if cluster.from_manifests:
             impacts = [self._over_placements(disruptions, scenario)]
-            return self._column(impacts, [self._races.of(each, "") for each in disruptions[0]])
+            return self._column(impacts, [self._races.of(disruption, "") for disruption in disruptions[0]])
         impacts = self._assess(cluster, disruptions[0], scenario)
         races = list(map(self._races_unless_blocked, disruptions[0], impacts))
         column = self._column(impacts, races)
@@ -93,20 +99,30 @@ class Columns:
         return column
 
     def of_disruptions(self, disruptions: Sequence[Disruption], scenario: Scenario) -> Column:
-        """Return the column of some disruptions of a cluster. Where they block a drain, that hides no outage."""
+        """Return a column for only the given disruptions of a real cluster.
+
+        If a backend blocks the drain, the column has the outage that its clients see instead of the blockage.
+        """
         all_impacts = self._assess(self._clusters[0], disruptions, scenario)
         unblocked = [
-            {key: each._replace(overall=each.outage) if each.overall.blocked else each for key, each in impacts.items()}
+            {
+                key: impact._replace(overall=impact.outage) if impact.overall.blocked else impact
+                for key, impact in impacts.items()
+            }
             for impacts in all_impacts
         ]
         return self._column(unblocked, list(map(self._races_unless_blocked, disruptions, all_impacts)))
 
     def _races_unless_blocked(self, disruption: Disruption, impacts: Mapping[str, Impact]) -> dict[str, Estimate]:
+        """Return the termination races of the disruption by backend, except for backends that block the disruption."""
         races = self._races.of(disruption, disruption.target).items()
         return {key: race for key, race in races if not (key in impacts and impacts[key].overall.blocked)}
 
     def _over_placements(self, disruptions: Sequence[Sequence[Disruption]], scenario: Scenario) -> dict[str, Impact]:
-        """Return the worst impact on manifests. It is only `possible` if another placement avoids it."""
+        """Return the worst impact on each backend over all placements of the pods in the manifests.
+
+        `disruptions` has a list for each placement. An impact is marked as `possible` if another placement avoids it.
+        """
         placements: list[dict[str, Impact]] = []
         for cluster, all_ways in zip(self._clusters, disruptions, strict=True):
             placements.append(_worst(self._assess(cluster, all_ways, scenario)))
@@ -117,6 +133,7 @@ class Columns:
     def _assess(
         self, cluster: Cluster, disruptions: Sequence[Disruption], scenario: Scenario
     ) -> list[dict[str, Impact]]:
+        """Return the impacts of each disruption, in order. Cluster-wide disruptions of a real cluster are cached."""
         if cluster.from_manifests or not SCENARIOS[scenario].cluster_wide:
             return [assess(cluster, disruption, scenario) for disruption in disruptions]
         for disruption in disruptions:
@@ -125,7 +142,10 @@ class Columns:
         return [self._impacts[disruption] for disruption in disruptions]
 
     def _column(self, impacts: Sequence[Mapping[str, Impact]], races: Sequence[Mapping[str, Estimate]]) -> Column:
-        """Return each backend's own estimates and those that it inherits from the worst outages of its dependencies."""
+        """Return a column with each backend's own estimates and the outages that it inherits from its dependencies.
+
+        The items of `impacts` and `races` each describe a disruption, by the keys of the backends.
+        """
         column = Column()
         outages: dict[str, list[Estimate]] = defaultdict(list)
         for impact_by_key in impacts:
@@ -133,21 +153,26 @@ class Columns:
                 column.candidates[key].append(impact.overall)
                 if impact.outage.effect is not Effect.OK:
                     outages[key].append(impact.outage)
-        worst_outages = {key: max(estimates, key=lambda each: each.severity) for key, estimates in outages.items()}
+        worst_outages = {
+            key: max(estimates, key=lambda estimate: estimate.severity) for key, estimates in outages.items()
+        }
         for key, inherited in self._graph.propagate(worst_outages | self._graph.down_now).items():
             column.candidates[key] += inherited
-        # The impact on manifests is merged from several disruptions, whose outages do not coincide.
-        for impact_by_key in () if self._clusters[0].from_manifests else impacts:
-            together = {key: impact.outage for key, impact in impact_by_key.items()}
-            for key, estimate in self._graph.compound(together).items():
-                column.candidates[key].append(estimate)
+        # Partial outages in the same disruption add up. For manifests, `impacts` is already merged from several
+        # disruptions, so its outages need not happen at the same time.
+        if not self._clusters[0].from_manifests:
+            for impact_by_key in impacts:
+                together = {key: impact.outage for key, impact in impact_by_key.items()}
+                for key, estimate in self._graph.compound(together).items():
+                    column.candidates[key].append(estimate)
         own = _longest(pair for race_by_key in races for pair in race_by_key.items())
-        passed_on = {key: each[0] for key, each in self._graph.propagate(own).items()}
+        passed_on = {key: estimates[0] for key, estimates in self._graph.propagate(own).items()}
         column.doubts = passed_on | own | _longest(self._connections.prolong(column.candidates))
         return column
 
 
 def _longest(estimates: Iterable[tuple[str, Estimate]]) -> dict[str, Estimate]:
+    """Return the longest estimate for each key. In a tie, the one in which more requests fail wins."""
     longest: dict[str, Estimate] = {}
     for key, estimate in estimates:
         known = longest.setdefault(key, estimate)
@@ -157,9 +182,10 @@ def _longest(estimates: Iterable[tuple[str, Estimate]]) -> dict[str, Estimate]:
 
 
 def _worst(impacts: Iterable[Mapping[str, Impact]]) -> dict[str, Impact]:
+    """Return the worst impact for each key. The `overall` and `outage` estimates are chosen separately."""
     worst: dict[str, Impact] = {}
     for impact_by_key in impacts:
         for key, impact in impact_by_key.items():
             pairs = zip(worst.get(key, impact), impact, strict=True)
-            worst[key] = Impact(*(max(pair, key=lambda each: each.severity) for pair in pairs))
+            worst[key] = Impact(*(max(pair, key=lambda estimate: estimate.severity) for pair in pairs))
     return worst

@@ -85,7 +85,10 @@ def _single_api_server() -> Cause:
 
 
 def _zone_by_node(control_plane: ControlPlane, scenario: Scenario) -> dict[str, str]:
-    """Return the zone of each node. A zone failure is not applicable if there is only one zone."""
+    """Return the zone of each node, by the node's name.
+
+    For a zone failure, raise `NotApplicable` if there are fewer than two zones or the control plane is in none.
+    """
     has_zone = any(node.zone for node in control_plane.nodes)
     zones = {node.name: node.zone for node in control_plane.snapshot.list_objects(Node)}
     if scenario is Scenario.ZONE and (len(set(zones.values()) - {""}) < 2 or not has_zone):
@@ -94,6 +97,10 @@ def _zone_by_node(control_plane: ControlPlane, scenario: Scenario) -> dict[str, 
 
 
 def _estimate_etcd_failure(domain: str, failed_count: int, member_count: int) -> Estimate:
+    """Estimate the loss of `failed_count` of etcd's members, which all run in `domain`, such as a node or a zone.
+
+    If a majority remains, writes stop for one leader election. Otherwise they stop until someone intervenes.
+    """
     if member_count - failed_count > member_count // 2:
         return full_outage(
             ETCD_LEADER_ELECTION_S,
@@ -162,7 +169,8 @@ def estimate_controllers(scenario: Scenario, snapshot: Snapshot, profile: Profil
         nodes = {pod.spec.node_name for pod in control_plane.pods(component) if pod.ready}
         zones = _zone_by_node(control_plane, scenario)
         domains = {zones[node] for node in nodes if node in zones} if scenario is Scenario.ZONE else nodes
-        if len(domains) < 2 and scenario not in (Scenario.POD, Scenario.DRAIN):  # after those it is back quickly
+        # A single instance is back quickly after a pod failure or a drain.
+        if len(domains) < 2 and scenario not in (Scenario.POD, Scenario.DRAIN):
             problem = "has a single instance: while it is down, no failed pod is replaced"
             single_instance = cluster_cause(
                 CauseCode.SINGLE_CONTROLLER, component, problem, "Run three control-plane nodes", "SYS-01", "SYS-02"

@@ -1,4 +1,4 @@
-"""Counts what an audit of files evaluated, and gives everything else a row of unknown cells."""
+"""Counts the workloads that an audit of files evaluated, and adds a row of unknown cells for each gap in the input."""
 
 from __future__ import annotations
 
@@ -30,9 +30,10 @@ def measure_coverage(
     problems: Sequence[Problem],
     selects: Callable[[str], bool] | None = None,
 ) -> Coverage:
-    """Return the coverage of the estimated `matrix`. Each of the `problems` is a gap, like those of the snapshot.
+    """Return how many workloads the `matrix` evaluated, and which parts of the input it could not evaluate.
 
-    `selects` tells by its reference whether a workload without a row counts; by default, all do.
+    The gaps are those of the snapshot and one for each of the `problems`. `selects` is called with the reference of a
+    workload that has no row, and returns whether to count it. By default, every workload is counted.
     """
     services = [row for row in matrix.rows if not row.shared]
     workloads = set(filter(selects, _workload_references(snapshot, profile))) | {
@@ -69,12 +70,13 @@ def with_gap_rows(matrix: Matrix, gaps: Sequence[CoverageGap]) -> Matrix:
         ]
         row = Row(name=gap.name, backend_summary="not evaluated", probed_as="", gap=True, cells=cells)
         rows.setdefault(gap.name, row)
-    # A resource that installs something also looks like one that runs pods. Its gap says more.
+    # A custom resource that installs something may have both a gap and a row of unknown cells. The gap explains more.
     evaluated = [row for row in matrix.rows if not (_is_unknown(row) and rows.keys() & set(row.workloads))]
     return replace(matrix, rows=[*evaluated, *rows.values()])
 
 
 def _workload_references(snapshot: Snapshot, profile: Profile) -> set[str]:
+    """Return the references of the workloads in scope, and of the Pods that have no owner and are not hooks."""
     references: set[str] = set()
     view = Workloads(snapshot, profile)
     with suppress(Unreadable):
@@ -89,7 +91,9 @@ def _count_scaled_to_zero(snapshot: Snapshot, profile: Profile, selects: Callabl
     """Count the workloads in scope that run no pod until someone scales them up."""
     try:
         workloads = Workloads(snapshot.derive(with_operands), profile).replicated()
-        stopped = [w.reference for w in workloads if w.scaled_to_zero and not w.is_started_by_keda]
+        stopped = [
+            workload.reference for workload in workloads if workload.scaled_to_zero and not workload.is_started_by_keda
+        ]
         return len(list(filter(selects, stopped)))
     except Unreadable:
         return 0

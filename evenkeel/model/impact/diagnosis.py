@@ -40,7 +40,11 @@ _SIMPLE_OBSTACLES = {
 def outage_causes(
     outage: Outage, backend: Backend, timeline: Timeline, cluster: Cluster, scenario: Scenario
 ) -> list[Cause]:
-    """Return the causes of an outage. The first is what to fix, and a second says what prolongs it."""
+    """Return the causes of an outage. The first is the one to fix, and a later one says what prolongs the outage.
+
+    The checks go from specific explanations, such as a missing readiness probe or a preemption, to the general one that
+    too few pods were left.
+    """
     owner = outage.first.pod.owner
     trigger = outage.first.trigger
     obstacle = timeline.obstacles.get(owner)
@@ -89,12 +93,16 @@ def registers_late(backend: Backend, timeline: Timeline) -> bool:
     """Return whether old pods were stopped while a load balancer had not registered their Ready replacements."""
     changes = timeline.changes.get(backend, ())
     unregistered = [change.time_s for change in changes if change.trigger is Trigger.NOT_REGISTERED]
-    stopped = [c.time_s for c in changes if c.old is Traffic.SERVING and c.trigger is not Trigger.NODE_FAILED]
+    stopped = [
+        change.time_s
+        for change in changes
+        if change.old is Traffic.SERVING and change.trigger is not Trigger.NODE_FAILED
+    ]
     return bool(unregistered and stopped) and unregistered[0] <= stopped[-1]
 
 
 def _redundancy_cause(outage: Outage, backend: Backend, cluster: Cluster, scenario: Scenario) -> Cause:
-    """Return why no pod was left."""
+    """Return the cause that explains why too few pods were left to serve. The most specific cause that fits wins."""
     pod = outage.first.pod
     owner = pod.owner
     if backend.subset_name == pod.name:
@@ -140,7 +148,7 @@ def _is_promoted_by_operator(pod: SimulatedPod) -> bool:
 
 
 def _update_cause(owner: Owner) -> Cause | None:
-    """Return the update strategy that stops all pods of the owner, or None if that is not the reason."""
+    """Return a cause if an update of the owner stops all its pods at once, and otherwise None."""
     if owner.workload is not None and is_recreated_as_hook(owner.workload.object):
         return rollouts.recreated_as_hook(owner)
     try:
@@ -155,9 +163,10 @@ def _update_cause(owner: Owner) -> Cause | None:
 
 
 def blockage_causes(obstacle: Obstacle, timeline: Timeline, scenario: Scenario) -> list[Cause]:
-    """Return why a drain or rollout never ends.
+    """Return the causes of a drain or rollout that `obstacle` holds up.
 
-    If a budget only waits for a replacement pod, the first cause is what holds up that pod.
+    If a disruption budget only waits for a replacement pod, the first cause is whatever delays that pod. If the drain
+    runs into a provider's deadline, that is the last cause.
     """
     causes = [obstacle_cause(obstacle, scenario)]
     holdup = timeline.obstacles.get(obstacle.pod.owner)
@@ -181,12 +190,10 @@ def obstacle_cause(obstacle: Obstacle, scenario: Scenario) -> Cause:
         case ObstacleKind.CONTROL_PLANE_DOWN:
             return replacement.control_plane_down(obstacle.subject)
         case ObstacleKind.WEBHOOK:
-            own = any(backend.key == obstacle.detail for pod in owner.pods[:1] for backend in pod.backends)
-            return (
-                replacement.webhook_deadlock(obstacle.subject)
-                if own
-                else replacement.webhook_down(obstacle.subject, obstacle.detail)
-            )
+            own_backends = owner.pods[0].backends if owner.pods else ()
+            if any(backend.key == obstacle.detail for backend in own_backends):  # the owner runs the webhook itself
+                return replacement.webhook_deadlock(obstacle.subject)
+            return replacement.webhook_down(obstacle.subject, obstacle.detail)
         case ObstacleKind.DEFECT:
             return replacement.cannot_start_pods(owner, obstacle.detail)
         case ObstacleKind.SETBACK if obstacle.setback is not None:
@@ -196,9 +203,9 @@ def obstacle_cause(obstacle: Obstacle, scenario: Scenario) -> Cause:
         case ObstacleKind.QUOTA_UNSPECIFIED:
             return replacement.quota_needs_value(obstacle.subject, obstacle.detail, owner)
         case ObstacleKind.VOLUME_ATTACHED:
-            return (rollouts.volume_blocks_update if in_rollout else replacement.volume_still_attached)(
-                owner, obstacle.subject
-            )
+            if in_rollout:
+                return rollouts.volume_blocks_update(owner, obstacle.subject)
+            return replacement.volume_still_attached(owner, obstacle.subject)
         case ObstacleKind.INIT_CONTAINER:
             return replacement.init_container_waits(owner, obstacle.subject)
         case ObstacleKind.UNSCHEDULABLE:
@@ -213,6 +220,7 @@ def obstacle_cause(obstacle: Obstacle, scenario: Scenario) -> Cause:
 
 
 def _unschedulable_cause(obstacle: Obstacle, in_rollout: bool) -> Cause:
+    """Return why a new pod fits on no node: old pods in a rollout, a volume, a pin to one node, or another reason."""
     pod = obstacle.pod
     if in_rollout:
         return rollouts.unschedulable_surge_pod(pod.owner, obstacle.detail)
@@ -232,5 +240,9 @@ def _only_node(spec: PodSpec) -> str:
         return node
     terms = spec.affinity.required_node_terms
     requirements = (terms[0].match_expressions or []) if len(terms) == 1 else []
-    lists = (each.values or [] for each in requirements if each.key == HOSTNAME_LABEL and each.operator == "In")
+    lists = (
+        requirement.values or []
+        for requirement in requirements
+        if requirement.key == HOSTNAME_LABEL and requirement.operator == "In"
+    )
     return next((names[0] for names in lists if len(names) == 1), "")

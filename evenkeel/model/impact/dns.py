@@ -37,7 +37,9 @@ def mark_dns_dependent(cells: list[Cell], pods: Iterable[PodSpec], scenarios: Co
 
 
 def _may_use_cluster_dns(pod: PodSpec) -> bool:
-    """Policy None counts, because its name servers are often cluster DNS or a cache of it.
+    """Return whether the pod's DNS policy may send its queries to cluster DNS.
+
+    The policy `None` counts, because its name servers are often cluster DNS or a cache of it.
 
     Source: Kubernetes documentation, "DNS for Services and Pods".
     """

@@ -18,10 +18,12 @@ from evenkeel.model.simulation.model import Backend, Cluster
 
 
 class CurrentState:
-    """What is broken now, by the keys of the backends.
+    """The backends whose requests already fail, or may fail, without any disruption.
 
-    `down` has the reason and the cause for each that serves no request. `impaired` says which requests of others fail,
-    and `doubts` why all of them may. `without_pods` has the Services that select nothing, or do not exist.
+    The dictionaries are indexed by the backend's key. `down` has the reason and the cause for each backend that serves
+    no request. `impaired` describes the failing requests of a backend that still serves others. `doubts` says why a
+    backend's requests may fail, where that is not certain. `without_pods` lists the Services that select no pod or do
+    not exist.
     """
 
     def __init__(self, paths: Paths, cluster: Cluster) -> None:
@@ -31,7 +33,9 @@ class CurrentState:
         served = (
             {service.reference for backend in cluster.backends for service in backend.services} if paths.traces else ()
         )
-        self.without_pods = [each for each in _services_without_pods(paths) if each[0].reference not in served]
+        self.without_pods = [
+            (service, found) for service, found in _services_without_pods(paths) if service.reference not in served
+        ]
         self.without_pods += paths.missing
         if not paths.traces and not paths.workloads:
             return
@@ -49,7 +53,10 @@ class CurrentState:
         self._spread_to_callers(cluster)
 
     def apply(self, row: Row, backend: Backend) -> Row:
-        """Return the backend's row as it is if its requests fail now, or may."""
+        """Return the backend's row, updated with the backend's current state.
+
+        The row of a backend that is down loses its cells. If the backend may be down, its `ok` cells become unknown.
+        """
         if row.down_reason:
             return row
         if down := self.down.get(backend.key):
@@ -65,9 +72,12 @@ class CurrentState:
         return replace(row, impaired=self.impaired[backend.key]) if backend.key in self.impaired else row
 
     def _judge_as_server(self, backend: Backend, paths: Paths) -> None:
+        """Record whether requests to the backend all fail (`down`), may fail (`doubts`) or partly fail (`impaired`)."""
         if not any(service.reference in paths.traces for service in backend.services):
             return
-        services = [each for each in backend.services if not each.headless and not serves_only_metrics(each)]
+        services = [
+            service for service in backend.services if not service.headless and not serves_only_metrics(service)
+        ]
         traces = [trace for service in backend.services for trace in paths.of(service)]
         known = [trace for trace in traces if trace.request.origin is not Origin.ANYWHERE]
         anonymous = [
@@ -76,7 +86,7 @@ class CurrentState:
             if trace.request.origin is Origin.ANYWHERE and trace.request.service in (services or backend.services)
         ]
         entries = [trace for trace in known if trace.request.origin is not Origin.CALLER]
-        # Unless it has an entry point, it may have other callers than the known ones.
+        # A backend without an entry point may have unknown callers, so a request from anywhere must fail too.
         deciding = known if entries else [*anonymous, *known]
         stops = [trace.stop for trace in deciding if trace.stop is not None]
         if stops and all(trace.is_stopped for trace in deciding):
@@ -89,6 +99,11 @@ class CurrentState:
             self.impaired[backend.key] = impairment
 
     def _judge_as_caller(self, backend: Backend, trace: Trace) -> None:
+        """Record what a broken call from the backend to another service means for the backend itself.
+
+        The backend is down if it has one workload, certainly makes the call, and the call certainly fails. Most other
+        breaks only put it in doubt.
+        """
         if trace.stop is None:
             for found in trace.breaks:
                 if found.code is CauseCode.NO_LOCAL_ENDPOINT:  # some of the caller's pods fail every call
@@ -96,17 +111,20 @@ class CurrentState:
         elif trace.is_stopped and trace.request.certain and len(backend.workloads) == 1:
             reason = f"it can't reach {'/'.join(trace.request.service.key)}"
             self.down.setdefault(backend.key, (reason, trace.stop.cause))
-        elif trace.stop.code is not CauseCode.SELECTS_NO_POD:  # the dependency graph has that doubt
+        elif trace.stop.code is not CauseCode.SELECTS_NO_POD:  # the dependency graph already reports that case
             self._doubt(backend, trace.stop)
 
     def _doubt(self, backend: Backend, found: Break) -> None:
+        """Record that the backend may be unreachable because of `found`, unless it already has a doubt."""
         reason = Reason(ReasonCode.MAY_BE_UNREACHABLE, f"{found.subject.reference}: {found.what}")
         self.doubts.setdefault(backend.key, reason)
 
     def _spread_to_callers(self, cluster: Cluster) -> None:
-        """A service that certainly needs one that is down is down too, for the same cause."""
+        """Mark each backend as down that certainly needs a backend that is down, and give it the same cause."""
+        if not self.down:
+            return
         callers: dict[str, list[Backend]] = defaultdict(list)
-        for source, target, edge in cluster.links if self.down else ():
+        for source, target, edge in cluster.links:
             if edge.strength is Strength.HARD and not edge.external_only and len(source.workloads) == 1:
                 callers[target.key].append(source)
         queue = deque(self.down)
@@ -124,14 +142,18 @@ def _impairment(traces: Sequence[Trace], known: Sequence[Trace]) -> str:
         sources = list(dict.fromkeys(trace.request.source for trace in stopped))
         more = f" and {len(sources) - 1} more" if len(sources) > 1 else ""
         return f"requests from {sources[0]}{more} fail"
-    certain = (each for trace in traces for each in trace.breaks if each.certainty is Certainty.CERTAIN)
-    return next((each.summary for each in certain if each.code is not CauseCode.ROUTE_NOT_ACCEPTED), "")
+    certain = (found for trace in traces for found in trace.breaks if found.certainty is Certainty.CERTAIN)
+    return next((found.summary for found in certain if found.code is not CauseCode.ROUTE_NOT_ACCEPTED), "")
 
 
 def _services_without_pods(paths: Paths) -> Iterator[tuple[Service, Break]]:
-    """Operators keep Services for roles that no member has, so those count only if they have a known client."""
+    """Yield each Service that selects no pod, with the break in its request path.
+
+    A Service that an operator owns is yielded only if it has a known client, because operators keep Services for roles
+    that no member has at the moment.
+    """
     for traces in paths.traces.values():
         service = traces[0].request.service
-        found = next((each for each in traces[0].breaks if each.code is CauseCode.SELECTS_NO_POD), None)
+        found = next((problem for problem in traces[0].breaks if problem.code is CauseCode.SELECTS_NO_POD), None)
         if found is not None and (not service.controller or paths.requests.get(service.reference)):
             yield service, found

@@ -36,7 +36,7 @@ class Estimate(Struct, frozen=True):
 
     @property
     def severity(self) -> Severity:
-        """The place in the order of `Cell.severity`, before any limit is known."""
+        """The severity by which estimates are compared. It is ordered like `Cell.severity`, but ignores limits."""
         return Severity.of(
             self.effect,
             blocked=self.blocked,
@@ -46,10 +46,11 @@ class Estimate(Struct, frozen=True):
         )
 
     def sort_key(self, limit_s: float | None = None) -> tuple[int, bool, bool, bool, bool, Severity]:
-        """Return a key whose greatest value selects the estimate that a cell shows.
+        """Return a sort key. A cell shows the estimate with the greatest key.
 
-        Among equal effects, the most useful explanation comes before the most severe one: an outage longer than
-        `limit_s`, then a total one that certainly has no end, then a service's own, then a certain one.
+        The effect counts most. Among equal effects, the key prefers the most useful explanation, in this order: an
+        outage longer than `limit_s`, a total outage that certainly never ends, the service's own outage rather than an
+        inherited one, and a certain outage. Severity breaks the remaining ties.
         """
         severity = self.severity
         too_long = limit_s is not None and self.duration_s > limit_s

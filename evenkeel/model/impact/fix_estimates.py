@@ -1,8 +1,8 @@
 """Estimates what the patches of failing cells achieve, by applying them as `--if` does and simulating again.
 
 One patch often uncovers the next cause: a second pod may share the node of the first. Patches are therefore added in
-rounds, by the rules of `evenkeel fix`. The condition that a remedy names for a second pod is taken to hold, as with
-`--scale`.
+rounds, by the rules of `evenkeel fix`. If a remedy says that a second pod is safe only under some condition, that
+condition is assumed to hold, as with `--scale`.
 """
 
 from __future__ import annotations
@@ -30,7 +30,11 @@ _CellKey = tuple[str, Scenario]
 
 @dataclass
 class _Attempt:
-    """The state after some rounds. `involved` has the objects that a failing cell named in any of them."""
+    """The patched snapshot and its rows after some rounds of patches.
+
+    `involved` maps each cell that failed at the start to the objects that its causes named in any round. `applied` has
+    the causes whose patches were applied, in order.
+    """
 
     snapshot: Snapshot
     rows: Sequence[Row]
@@ -75,6 +79,10 @@ def _try_patches(
     waived: remedies.WaivedFindings,
     left_out: Collection[str],
 ) -> _Attempt:
+    """Apply patches for the failing cells and estimate the matrix again, for up to `MAX_ROUNDS` rounds.
+
+    The objects in `left_out` are not patched. The rounds end early when no untried patch is left.
+    """
     cells = _cells(rows)
     accepted = {key for key, cell in cells.items() if cell.waived}
     # An estimate can't show what a change does to a measurement.
@@ -89,7 +97,7 @@ def _try_patches(
         pending = _next_patches(attempt, subjects, waived)
         if not pending:
             break
-        attempt.snapshot = what_if.apply_changes(attempt.snapshot, [_change(*each) for each in pending])
+        attempt.snapshot = what_if.apply_changes(attempt.snapshot, [_change(cause, patch) for cause, patch in pending])
         attempt.applied += [cause for cause, _ in pending]
         attempt.rows = [
             replace(row, cells=[replace(cell, waived=(row.name, cell.scenario) in accepted) for cell in row.cells])
@@ -101,7 +109,10 @@ def _try_patches(
 def _next_patches(
     attempt: _Attempt, subjects: Collection[str], waived: remedies.WaivedFindings
 ) -> list[tuple[Cause, Patch]]:
-    """Return the open causes of `subjects` whose patches have not been tried: those that add pods, or else all."""
+    """Return the untried patches for the objects in `subjects`, each with its cause.
+
+    If some of the patches add replicas, only those are returned, because they change which other patches are needed.
+    """
     tried = {(cause.object, cause.remedy) for cause in attempt.applied}
     by_change = {
         repr(_change(cause, cause.patch)): (cause, cause.patch)
@@ -113,6 +124,7 @@ def _next_patches(
 
 
 def _change(cause: Cause, patch: Patch) -> what_if.Change:
+    """Return the patch as a what-if change, with the namespace of the cause's object filled in."""
     return patch.manifest | {"metadata": patch.manifest["metadata"] | {"namespace": remedies.namespace_of(cause)}}
 
 
@@ -121,11 +133,13 @@ def _cells(rows: Sequence[Row]) -> dict[_CellKey, Cell]:
 
 
 def _with_estimates(row: Row, attempt: _Attempt, after: Mapping[_CellKey, Cell]) -> Row:
+    """Return the row with a `fix` in each cell whose root cause was patched. `after` has the cells after patching."""
     cells = []
     for cell in row.cells:
         objects = attempt.involved.get((row.name, cell.scenario), ())
         changes = [cause for cause in attempt.applied if cause.object in objects]
         fix = None
+        # A cell gets an estimate only if the patch for its root cause was applied.
         if any(cause.object == cell.causes[0].object and cause.remedy == cell.causes[0].remedy for cause in changes):
             new = after[row.name, cell.scenario]
             fix = FixEstimate(changes=changes, clears=new.effect is not Effect.UNKNOWN and not new.exceeds_limit)

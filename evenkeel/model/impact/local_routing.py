@@ -1,4 +1,4 @@
-"""Raises the share of failed requests where a Service sends its callers to near endpoints, and those have failed."""
+"""Corrects the share of failed requests for a Service that prefers endpoints near the caller, when those fail."""
 
 from __future__ import annotations
 
@@ -17,16 +17,17 @@ from evenkeel.model.simulation.timeline import EndpointChange
 def as_seen_by_callers(
     estimate: Estimate, backend: Backend, changes: Sequence[EndpointChange], scenario: Scenario
 ) -> Estimate:
-    """Return a partial outage after a node's failure as the backend's known callers see it, if that is worse.
+    """Return the estimate, with a higher share of failed requests if the known callers prefer the failed pods.
 
-    It is never lowered, because there may be other clients. The callers in a failed zone fail with their endpoints.
+    This applies only to a partial outage after a node failure. The share is never lowered, because there may be other
+    clients. A zone failure needs no correction, because the callers in the zone fail together with their endpoints.
     """
     if not backend.near_callers or estimate.effect is not Effect.PART or scenario is not Scenario.NODE:
         return estimate
-    dead = [each for each in changes if each.new is Traffic.FAILING and each.trigger is Trigger.NODE_FAILED]
+    dead = [change for change in changes if change.new is Traffic.FAILING and change.trigger is Trigger.NODE_FAILED]
     dead_nodes = {change.node for change in dead}
     callers = [place for place in _places(backend.near_callers) if place.node not in dead_nodes]
-    service, preference = next((each, found) for each in backend.services if (found := preference_of(each)))
+    service, preference = next((service, found) for service in backend.services if (found := preference_of(service)))
     share = failed_share(preference, callers, _places(backend.pods), _places(change.pod for change in dead))
     if round(share, 3) <= round(estimate.failed_fraction, 3):
         return estimate

@@ -11,11 +11,14 @@ from evenkeel.model.simulation.timeline import Timeline
 
 
 def with_lost_data(estimate: Estimate, backend: Backend, timeline: Timeline, target: str) -> Estimate:
-    """Return a possible STUCK if no member is left from which an empty one could copy the data, else the estimate."""
+    """Return a `possible` stuck estimate if the pods come back without their data, and otherwise `estimate`.
+
+    The data is lost if new pods start empty and no pod survives from which they could copy it.
+    """
     if not timeline.changes.get(backend) or estimate.effect is Effect.STUCK:
         return estimate
     owner = backend.pods[0].owner
-    setback = next((each for each in owner.setbacks if each.code is CauseCode.COMES_BACK_EMPTY), None)
+    setback = next((setback for setback in owner.setbacks if setback.code is CauseCode.COMES_BACK_EMPTY), None)
     lost_all = estimate.effect is Effect.OUT and not estimate.system and len(backend.pods) == len(owner.pods)
     if setback is None or not (lost_all or len(owner.pods) == 1 == len(backend.pods)):
         return estimate

@@ -49,9 +49,10 @@ Estimator = Callable[[Scenario], Estimate]
 
 
 def estimate_matrix(snapshot: Snapshot, profile: Profile, preferred: str = "") -> Matrix:
-    """Return the impact of each scenario on each service. What cannot be read is reported as unknown, not raised.
+    """Return the impact of each scenario on each service.
 
-    Services with the same pods share a row. It is named after `preferred` (NAMESPACE/NAME) if that is one of them.
+    Input that cannot be read raises no error: it makes cells unknown, or gives an empty matrix with a reason. Services
+    with the same pods share a row, which is named after `preferred` (NAMESPACE/NAME) if that is one of them.
     """
     with gc_pause.paused():
         try:
@@ -79,6 +80,7 @@ def estimate_matrix(snapshot: Snapshot, profile: Profile, preferred: str = "") -
 
 
 def _upgrade_assumptions(cluster: Cluster) -> Iterator[str]:
+    """Yield what the simulation of an upgrade assumes, what it leaves out, and which policy settings it ignores."""
     strategies = pools.strategies(cluster)
     yield from pools.assumptions(strategies)
     yield from (f"not simulated: {caveat.text}" for strategy in strategies for caveat in strategy.caveats)
@@ -86,7 +88,7 @@ def _upgrade_assumptions(cluster: Cluster) -> Iterator[str]:
 
 
 def service_graph(model: Model, preferred: str = "") -> ServiceGraph:
-    """Return the dependencies between the model's backends, which have the names of their rows."""
+    """Return the graph of dependencies between the model's backends. Each backend is named like its row."""
     names = {backend.key: row_name(backend, preferred) for backend in model.cluster.backends}
     graph = ServiceGraph(model.cluster.links, names)
     for key, (reason, _) in CurrentState(model.paths, model.cluster).down.items():
@@ -98,7 +100,9 @@ def find_dns(model: Model, profile: Profile) -> Backend | None:
     """Return the backend of cluster DNS, or None if it is not visible."""
     with suppress(Unreadable):
         service = ClusterDNS(model.snapshot, profile).service
-        return next((b for b in model.cluster.backends if b.pods and any(s is service for s in b.services)), None)
+        for backend in model.cluster.backends:
+            if backend.pods and any(candidate is service for candidate in backend.services):
+                return backend
     return None
 
 
@@ -120,9 +124,9 @@ def name_as_row(subject: Service | Workload) -> str:
 
 
 def has_row(backend: Backend, profile: Profile) -> bool:
-    """Return whether the backend is in scope, and has clients or should have pods.
+    """Return whether the backend gets a row in the matrix: it must be in scope, and have or be meant to have pods.
 
-    Prerequisites, and DaemonSets without a Service, have no row.
+    A Service whose workloads are scaled to zero gets a row too. Prerequisites, and DaemonSets without a Service, don't.
     """
     if backend.is_prerequisite or not profile.in_scope(_subject(backend).namespace):
         return False
@@ -133,7 +137,7 @@ def has_row(backend: Backend, profile: Profile) -> bool:
     if backend.selects_one_member and backend.pods:
         siblings = {other for pod in backend.pods[0].owner.pods for other in pod.backends if not other.subset_of}
         if 1 < sum(other.selects_one_member for other in siblings) < len(siblings):
-            return False  # each member has such a Service beside the common one, as brokers do
+            return False  # there is a Service for each pod, as with brokers, and only the common Service gets a row
     return bool(backend.pods) or any(map(desired_replicas, backend.workloads))
 
 
@@ -141,20 +145,23 @@ def assumptions(cluster: Cluster, snapshot: Snapshot, *, nodes_fail: bool = True
     """Yield what the simulation takes for granted about settings that it could not read."""
     if snapshot.unread_namespaces:
         yield "other nodes have capacity for replacements: outages may be longer"
-    yield from cluster.timings.assumptions if nodes_fail else ()
+    if nodes_fail:
+        yield from cluster.timings.assumptions
     pods = (pod for owner in cluster.owners for pod in owner.pods)
-    if PersistentVolume in snapshot.unreadable and any(not c.node_local for pod in pods for c in pod.info.claims):
+    if PersistentVolume in snapshot.unreadable and any(
+        not claim.node_local for pod in pods for claim in pod.info.claims
+    ):
         yield "volumes, which were not read, can be attached to another node: outages may be longer"
     if cluster.autoscaler is not None:
         yield f"{cluster.autoscaler.name} can get a new node in {NODE_PROVISIONING_S:g} s"
     if nodes_fail and any(map(cloud.is_cloud_instance, cluster.state.nodes.values())):
         yield f"the cloud deletes a failed node after {NODE_DELETION_S:g} s"
-    by_owner = {each.reference: controller_for(each).assumption(each) for each in cluster.owners if each.operator}
+    by_owner = {owner.reference: controller_for(owner).assumption(owner) for owner in cluster.owners if owner.operator}
     yield from gap_sentences(Gap(assumption, name) for name, assumption in by_owner.items() if assumption)
 
 
 class RowBuilder:
-    """Builds rows from simulated columns: those of all disruptions for the matrix, or that of one for a prediction."""
+    """Builds the rows of the matrix from simulated columns. A prediction uses it too, with a single column."""
 
     def __init__(self, model: Model, profile: Profile, graph: ServiceGraph, columns: Mapping[Scenario, Column]) -> None:
         self._model = model
@@ -164,7 +171,7 @@ class RowBuilder:
         self._columns = columns
         self._now = CurrentState(model.paths, model.cluster)
         self._ownership = Ownership(model.snapshot, profile.owner_label)
-        teams = ((each.reference, self._owner(each.workload or each.resource)) for each in model.cluster.owners)
+        teams = ((owner.reference, self._owner(owner.workload or owner.resource)) for owner in model.cluster.owners)
         owners = {reference: team for reference, team in teams if team}
         self._cells = cache(lambda tier: CellBuilder(model.snapshot, profile, tier, owners))
 
@@ -173,13 +180,15 @@ class RowBuilder:
         shared_rows = list(self._shared_rows(api, controllers)) if self._snapshot.live else []
         dns_out = dns.outage_scenarios(shared_rows)
         ordered = sorted(
-            backends, key=lambda each: (not each.services, _subject(each).namespace, self._graph.name(each.key))
+            backends,
+            key=lambda backend: (not backend.services, _subject(backend).namespace, self._graph.name(backend.key)),
         )
         rows = [self._now.apply(self._service_row(backend, dns_out), backend) for backend in ordered]
         rows = self._with_services_for_roles(self._with_services_without_pods(rows))
         return blame_single_node([*rows, *shared_rows], self._snapshot, self._model.cluster)
 
     def _service_row(self, backend: Backend, dns_out: frozenset[Scenario]) -> Row:
+        """Return the backend's row. `dns_out` has the scenarios in which cluster DNS may be down."""
         tier, kind, system = ServiceNames.of(backend).classify(self._profile)
         objective = system or kind
         is_idle = adjustments.is_idle(backend)
@@ -200,7 +209,11 @@ class RowBuilder:
         )
 
     def _with_services_without_pods(self, rows: list[Row]) -> list[Row]:
-        """Add a row for each Service that selects nothing or is missing. It replaces that of a namesake workload."""
+        """Return the rows plus a row, marked as down, for each Service that selects no pod or does not exist.
+
+        The new row replaces an existing row of the same name, which is usually the workload that the Service was meant
+        for.
+        """
         for service, found in self._now.without_pods:
             if not self._profile.in_scope(service.namespace):
                 continue
@@ -213,7 +226,9 @@ class RowBuilder:
                 name=name,
                 backend_summary="no pods",
                 workloads=workloads,
-                tier=self._profile.tier_of(["/".join(service.key)], [each.partition(" ")[2] for each in workloads]),
+                tier=self._profile.tier_of(
+                    ["/".join(service.key)], [reference.partition(" ")[2] for reference in workloads]
+                ),
                 owner=self._owner(service) or (namesake.owner if namesake is not None else ""),
                 down_reason=found.summary + ("; no client is known, so it may be unused" if may_be_unused else ""),
                 down_cause=found.cause,
@@ -223,16 +238,24 @@ class RowBuilder:
         return rows
 
     def _with_services_for_roles(self, rows: list[Row]) -> list[Row]:
-        """Add a row of unknown cells for each Service whose pods depend on a label that may be set at run time."""
+        """Return the rows plus a row of unknown cells for each Service that selects by a label set at run time.
+
+        Software such as Patroni labels its pods with their role, which manifests can't show. If a row with the
+        Service's name exists already, its `ok` cells become unknown instead.
+        """
+        if self._snapshot.live:
+            return rows
         served = {service.reference for backend in self._model.cluster.backends for service in backend.services}
-        for service in () if self._snapshot.live else self._snapshot.list_objects(Service):
+        for service in self._snapshot.list_objects(Service):
             if service.reference in served or serves_only_metrics(service):
                 continue
-            labels = {workload.reference: each for workload, each in run_time_labels(self._snapshot, service).items()}
+            labels = {
+                workload.reference: missing for workload, missing in run_time_labels(self._snapshot, service).items()
+            }
             similar = next((row for row in rows if row.cells and labels.keys() & set(row.workloads)), None)
             if similar is None:
                 continue
-            workload = next(each for each in similar.workloads if each in labels)
+            workload = next(reference for reference in similar.workloads if reference in labels)
             reason = Reason(
                 ReasonCode.NOT_MODELLED,
                 f"{service.reference} selects by the label {', '.join(labels[workload])}, which the pods of {workload} "
@@ -242,7 +265,9 @@ class RowBuilder:
             unknown = {cell.scenario: self._cells(tier).unknown(cell.scenario, "app", reason) for cell in similar.cells}
             name = row_name(Backend(service.reference, (), [service], ()))
             if namesake := next((row for row in rows if row.name == name), None):
-                cells = [unknown.get(c.scenario, c) if c.effect is Effect.OK else c for c in namesake.cells]
+                cells = [
+                    unknown.get(cell.scenario, cell) if cell.effect is Effect.OK else cell for cell in namesake.cells
+                ]
                 rows = [replace(row, cells=cells) if row is namesake else row for row in rows]
                 continue
             owner = self._owner(service) or similar.owner
@@ -254,10 +279,13 @@ class RowBuilder:
         return self._ownership.of(subject)
 
     def _summary(self, backend: Backend) -> str:
+        """Return a short description of the backend's pods for its row, such as "3 pods" or "0 of 2 pods"."""
         if any(map(is_placeholder, backend.workloads)):
             return "by an operator"
         desired = sum(map(desired_replicas, backend.workloads))
-        if any(len(backend.pods) < w.replicas and stands_for_resource(w) for w in backend.workloads):
+        if any(
+            len(backend.pods) < workload.replicas and stands_for_resource(workload) for workload in backend.workloads
+        ):
             desired = len(backend.pods)  # the Service selects the pods with one role
         if not backend.serving:
             return f"0 of {desired or len(backend.pods)} pods"
@@ -271,6 +299,7 @@ class RowBuilder:
         return count + (f", {voters} more without data" if voters else "")
 
     def _simulated_cells(self, backend: Backend, objective: str, tier: str = STANDARD_TIER) -> list[Cell]:
+        """Return the backend's cell in each column, leaving out the scenarios that don't apply to the backend."""
         namespace = _subject(backend).namespace
         cells = []
         for scenario, column in self._columns.items():
@@ -292,7 +321,10 @@ class RowBuilder:
     def _with_doubts(
         self, cells: list[Cell], backend: Backend, objective: str, tier: str = STANDARD_TIER
     ) -> list[Cell]:
-        """Add what may fail to the finished cells, so that a second or two of it never hides a `?`."""
+        """Return the cells combined with the columns' `doubts`, the outages that depend on behavior no manifest shows.
+
+        This step comes after the adjustments, so that a short possible outage never hides that a cell is unknown.
+        """
         doubted = []
         for cell in cells:
             column = self._columns[cell.scenario]
@@ -328,6 +360,7 @@ class RowBuilder:
         )
 
     def _estimated_cells(self, estimate: Estimator, objective: str) -> list[Cell]:
+        """Return a cell for each scenario that applies to a part of the control plane, as `estimate` judges it."""
         cells = []
         for scenario in Scenario:
             try:
@@ -353,12 +386,13 @@ def _has_no_rollout(backend: Backend) -> bool:
     """Return whether all pods belong to bare ReplicaSets or ReplicationControllers, which never update their pods."""
     owners = {pod.owner for pod in backend.pods}
     return bool(owners) and all(
-        each.kind in ("ReplicaSet", "ReplicationController") and each.operator is None and not each.inferred
-        for each in owners
+        owner.kind in ("ReplicaSet", "ReplicationController") and owner.operator is None and not owner.inferred
+        for owner in owners
     )
 
 
 def _outside_namespace(scenario: Scenario) -> Estimate:
+    """Stand in for the estimator of the API or DNS when only one namespace was read. It always raises."""
     if scenario in (Scenario.BALANCER, Scenario.SPOT):
         raise NotApplicable("this scenario is not known to apply to a service in the namespace")
     raise Unreadable(NEEDS_CLUSTER, ReasonCode.NEEDS_CLUSTER)

@@ -1,8 +1,9 @@
-"""Estimates how long clients that keep one connection open may stay with a failed node.
+"""Estimates how long clients that keep one connection open may go on using a failed node.
 
-Removing an endpoint redirects only new connections. A gRPC channel sends all calls over one, and a call that misses its
-deadline does not close it. Keepalive is off by default, so the client waits until TCP gives up. Only a declaration
-says otherwise: a variable that is named like a keepalive configures nothing by itself.
+Removing an endpoint redirects only new connections. A gRPC channel sends all calls over one connection, and does not
+close it when a call misses its deadline. Keepalive is off by default, so the client waits until TCP gives up. A shorter
+time is used only if the policy declares a keepalive. An environment variable that is named like a keepalive setting
+doesn't count, because the application may ignore it.
 
 Source: gRPC documentation, "Keepalive"; Linux documentation, "IP Sysctl" (`tcp_retries2`).
 """
@@ -51,28 +52,33 @@ class OpenConnections:
             if target.pods and any(call.multiplexed for call in edge.calls)
         }
         self._servers = {
-            each.key: each for each in model.cluster.backends if each in by_scheme or _is_multiplexed(each)
+            backend.key: backend
+            for backend in model.cluster.backends
+            if backend in by_scheme or _is_multiplexed(backend)
         }
         self._links: dict[str, list[Link]] = defaultdict(list)
-        for link in model.cluster.links if self._servers else ():
-            self._links[(link.target.subset_of or link.target).key].append(link)
+        if self._servers:
+            for link in model.cluster.links:
+                self._links[(link.target.subset_of or link.target).key].append(link)
         namespaces = list_if_readable(model.snapshot, Namespace) if self._servers else ()
-        self._namespace_annotations = {each.name: each.annotations for each in namespaces}
+        self._namespace_annotations = {namespace.name: namespace.annotations for namespace in namespaces}
 
     def prolong(self, estimates: Mapping[str, Sequence[Estimate]]) -> Iterator[tuple[str, Estimate]]:
-        """Yield the key and a `possible` estimate of each backend whose requests may fail for longer than in
-        `estimates`, in which they fail until Kubernetes has noticed a failed node.
+        """Yield (backend key, `possible` estimate) for the outages that open connections make longer.
+
+        In `estimates`, requests to a failed node fail until Kubernetes notices the failure. A client with an open
+        connection may keep failing after that. The server, its callers and their own callers are all yielded.
         """
         for key, server in self._servers.items():
             outages = filter(_ends_with_detection, estimates.get(key, ()))
-            if outage := max(outages, key=lambda each: each.severity, default=None):
+            if outage := max(outages, key=lambda estimate: estimate.severity, default=None):
                 yield from self._of_server(server, outage)
 
     def reconnects(self) -> dict[str, Estimate]:
         """Return a `possible` partial outage for each backend, by its key, whose calls may fail after a pod has died.
 
-        A channel reconnects at once, when the cluster IP may still lead to that pod. Behind a headless Service it has
-        the other addresses too.
+        A gRPC channel reconnects at once, when the cluster IP may still lead to the dead pod. Headless Services are not
+        affected, because the channel also knows the addresses of the other pods.
         """
         estimates = {}
         for key, server in self._servers.items():
@@ -87,7 +93,9 @@ class OpenConnections:
         return estimates
 
     def _of_server(self, server: Backend, outage: Estimate) -> Iterator[tuple[str, Estimate]]:
-        names = ["/".join(each.key) for own in (server.services, server.workloads) for each in own]
+        """Yield the prolonged `outage` for the server and its callers, unless connections time out before it ends."""
+        names = ["/".join(service.key) for service in server.services]
+        names += ["/".join(workload.key) for workload in server.workloads]
         declared_s = declared_keepalive_s(self._profile.behavior, names)
         seconds = TCP_RETRANSMISSION_S if declared_s is None else declared_s
         if seconds <= outage.duration_s:
@@ -111,6 +119,7 @@ class OpenConnections:
                 yield caller
 
     def _inherited(self, caller: Backend | None, estimate: Estimate, server: str) -> Iterator[tuple[str, Estimate]]:
+        """Yield the server's estimate for `caller` and for each backend that depends on it, with the chain of calls."""
         if caller is not None:
             yield caller.key, replace(estimate, chain=(self._graph.name(caller.key), server))
             for key, inherited in self._graph.propagate({caller.key: estimate}).items():
@@ -131,6 +140,7 @@ class OpenConnections:
 
 
 def _ends_with_detection(estimate: Estimate) -> bool:
+    """Return whether the estimate is the backend's own partial outage until Kubernetes notices a failed node."""
     is_own_part = estimate.effect is Effect.PART and not estimate.chain
     return is_own_part and any(cause.code is CauseCode.SLOW_NODE_FAILURE_DETECTION for cause in estimate.causes)
 
@@ -144,7 +154,10 @@ def _is_multiplexed(backend: Backend) -> bool:
     targets = {port.target for port in ports}
     names = [port.name for port in ports] + [(port.app_protocol or "").rpartition("/")[2] for port in ports]
     names += [
-        port.name for each in containers for port in each.ports or () if {port.name, port.container_port} & targets
+        port.name
+        for container in containers
+        for port in container.ports or ()
+        if {port.name, port.container_port} & targets
     ]
     return not MULTIPLEXED.isdisjoint("-".join(names).lower().split("-")) or any(map(_has_grpc_probe, containers))
 

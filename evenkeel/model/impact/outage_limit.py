@@ -1,4 +1,7 @@
-"""How long a service may be out. The matrix, probes, Locust, observations and tests all ask `allowed_outage`."""
+"""Decides how long a service may be down, according to the policy.
+
+The matrix, probes, Locust, observations and tests all get their limit from `allowed_outage`.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,10 @@ API_LOAD_BALANCER_FAULT = "F-20"
 
 
 class OutageLimit(NamedTuple):
-    """A limit in seconds, or None for no limit, and the setting that it comes from unless that is `budgets`."""
+    """The longest allowed outage in `seconds`, or None if there is no limit.
+
+    `setting` names the policy setting that the limit comes from. It is empty for an entry in `budgets`.
+    """
 
     seconds: float | None
     setting: str = ""
@@ -24,7 +30,7 @@ NO_LIMIT = OutageLimit(None)
 
 
 class ServiceClass(NamedTuple):
-    """What selects the limits of a service in the policy."""
+    """The properties of a service that decide which limits of the policy apply to it."""
 
     tier: str = ""  # empty: only `budgets` applies
     kind: str = "app"  # its key in `budgets`, such as `api-write`
@@ -32,7 +38,7 @@ class ServiceClass(NamedTuple):
 
 
 class ServiceNames(NamedTuple):
-    """What a policy can know a service by. The names are NAMESPACE/NAME."""
+    """The names (NAMESPACE/NAME) by which a policy can refer to a service, and its product if it elects a leader."""
 
     services: Sequence[str]
     workloads: Sequence[str]
@@ -41,7 +47,8 @@ class ServiceNames(NamedTuple):
     @classmethod
     def of(cls, backend: Backend) -> ServiceNames:
         """Return the names of a service of the model."""
-        services, workloads = (["/".join(each.key) for each in own] for own in (backend.services, backend.workloads))
+        services = ["/".join(service.key) for service in backend.services]
+        workloads = ["/".join(workload.key) for workload in backend.workloads]
         return cls(services, workloads, "" if backend.election is None else backend.election.product.name)
 
     def classify(self, profile: Profile) -> ServiceClass:
@@ -78,8 +85,9 @@ def allowed_outage(
             return NO_LIMIT
         if (scenario or must_survive) and tier.max_outage_s is not None:
             return OutageLimit(tier.max_outage_s, f"max_outage of the tier {service.tier}")
-    key = _budget_key(profile, event, scenario, service)
-    return OutageLimit(profile.budget(*key), profile.budget_by_default(*key) if key[0] else "recovery_budget_s")
+    fault, target = _budget_key(profile, event, scenario, service)
+    seconds = profile.budget(fault, target)
+    return OutageLimit(seconds, profile.budget_by_default(fault, target) if fault else "recovery_budget_s")
 
 
 def fault_of(scenario: Scenario) -> str:
@@ -89,6 +97,7 @@ def fault_of(scenario: Scenario) -> str:
 
 
 def _scenario_of(fault: str) -> Scenario | None:
+    """Return the scenario that the fault with this id is a case of, or None if there is none."""
     cases = ((scenario, (model.fault, *RELATED_FAULTS.get(scenario, ()))) for scenario, model in SCENARIOS.items())
     return next((scenario for scenario, faults in cases if fault and fault in faults), None)
 
@@ -96,13 +105,15 @@ def _scenario_of(fault: str) -> Scenario | None:
 def _budget_key(
     profile: Profile, event: Scenario | str, scenario: Scenario | None, service: ServiceClass
 ) -> tuple[str, str]:
-    """Return the fault and the target under which `budgets` has the limit.
+    """Return the fault id and the target under which the policy's `budgets` has the limit.
 
-    Systems that elect a leader have their own entries. That of a node failure also applies to many nodes. Without
-    such an entry a fault keeps its own, so that recognizing a product never lifts a limit of the policy.
+    A product that elects a leader has entries of its own, under the faults that hit the leader. The entry for a node
+    failure also applies to a zone failure and to reclaimed spot nodes. If `event` is a fault and the policy has no such
+    entry, the fault's ordinary entry applies, so that recognizing a product never removes a limit of the policy.
     """
     if scenario and service.system:
         fault = LEADER_FAULTS.get(Scenario.NODE if scenario in (Scenario.ZONE, Scenario.SPOT) else scenario)
         if fault and (event is scenario or not profile.budget_by_default(fault, service.system)):
             return fault, service.system
-    return fault_of(event) if isinstance(event, Scenario) else event, service.kind
+    event_fault = fault_of(event) if isinstance(event, Scenario) else event
+    return event_fault, service.kind

@@ -15,10 +15,10 @@ _NODE_LEAVES = (Trigger.NODE_FAILED, Trigger.NODE_RESTARTED, Trigger.EVICTED)
 
 
 class Outage(NamedTuple):
-    """A period of `seconds` in which up to a `fraction` of the requests fail.
+    """A period of `seconds` in which up to a `fraction` (from 0 to 1) of the requests fail.
 
-    `first` is the change that began it, and `triggers` are the reasons of all changes during it. `lost_quorum` is true
-    if some pods were left, but too few.
+    `first` is the endpoint change that began the outage, and `triggers` are the reasons for all changes during it.
+    `lost_quorum` is true if some pods were still serving, but fewer than a quorum.
     """
 
     seconds: float
@@ -29,6 +29,8 @@ class Outage(NamedTuple):
 
 
 class _Interval(NamedTuple):
+    """A time without endpoint changes, in which `fraction` of the requests fail. `changes` happened at its start."""
+
     start_s: float
     end_s: float
     fraction: float
@@ -68,6 +70,10 @@ def _duration_s(period: Sequence[_Interval]) -> float:
 
 
 def _outage(period: Sequence[_Interval]) -> Outage:
+    """Return one outage that sums up a run of adjacent intervals.
+
+    Its fraction is the highest among the intervals, ignoring the negligibly short ones if there are others.
+    """
     opening = period[0].changes
     first = next((change for change in reversed(opening) if change.new is Traffic.FAILING), None)
     first = first or next((change for change in opening if change.new is not Traffic.SERVING), opening[0])
@@ -84,7 +90,10 @@ def _outage(period: Sequence[_Interval]) -> Outage:
 
 
 def _intervals(backend: Backend, changes: Sequence[EndpointChange], falls_back: bool) -> Iterator[_Interval]:
-    """Yield the periods between changes, each with the fraction of requests that fail in it. The last never ends."""
+    """Yield the periods between changes, each with the fraction of requests that fail in it. The last never ends.
+
+    If `falls_back` is true, terminating pods get the requests while no other pod is Ready.
+    """
     pods = {Traffic.NONE: 0, Traffic.SERVING: backend.serving, Traffic.FAILING: 0, Traffic.DRAINING: 0}
     coverage = _NodeCoverage(backend) if backend.needs_pod_per_node else None
     first = 0
@@ -95,7 +104,7 @@ def _intervals(backend: Backend, changes: Sequence[EndpointChange], falls_back: 
             coverage.apply(change)
         end_s = changes[end].time_s if end < len(changes) else inf
         if end_s == change.time_s:
-            continue
+            continue  # simultaneous changes begin one interval together
         serving = pods[Traffic.SERVING]
         fraction = _failed_fraction(
             backend, serving, pods[Traffic.FAILING], pods[Traffic.DRAINING] if falls_back else 0
@@ -107,6 +116,7 @@ def _intervals(backend: Backend, changes: Sequence[EndpointChange], falls_back: 
 
 
 def _failed_fraction(backend: Backend, serving: int, failing: int, draining: int) -> float:
+    """Return the fraction of requests that fail, given the number of pods in each state of `Traffic`."""
     if serving + draining < backend.required:
         return 1.0
     return failing / (serving + failing) if failing else 0.0

@@ -1,7 +1,8 @@
 """Finds the periods in which the remaining pods of a service can't carry its load.
 
-Requests are spread evenly, and cost the same CPU each. What exceeds the CPU of a pod fails. That share is a lower
-bound: a server that queues requests instead of rejecting them lets more of them time out.
+The model assumes that requests are spread evenly and all cost the same CPU time, and that the requests beyond a pod's
+CPU capacity fail. That share is a lower bound: a server that queues requests instead of rejecting them lets more of
+them time out.
 """
 
 from __future__ import annotations
@@ -52,19 +53,20 @@ def with_overload(
         causes.overload(owner, backend, cluster, scenario, _overloaded_s(period), timeline.scaled.get(owner, 0)),
         *([diagnosis.obstacle_cause(obstacle, scenario)] if obstacle is not None else []),
     ]
-    fraction = (
-        period[-1].failed_fraction
-        if isinf(seconds)
-        else sum(each.failed_fraction * each.seconds for each in period) / sum(each.seconds for each in period)
-    )
+    if isinf(seconds):
+        fraction = period[-1].failed_fraction
+    else:  # the average over the period, weighted by time
+        failed_s = sum(interval.failed_fraction * interval.seconds for interval in period)
+        fraction = failed_s / sum(interval.seconds for interval in period)
     # The pods of a StatefulSet may each have their own work, which the others don't take over.
     possible = owner.kind == "StatefulSet" or not any(
-        each.overloaded for each in _intervals(backend, changes, certain=True)
+        interval.overloaded for interval in _intervals(backend, changes, certain=True)
     )
     return Estimate(Effect.PART, seconds, fraction, target, all_causes, possible=possible)
 
 
 def _main_owner(backend: Backend) -> Owner:
+    """Return the owner with the greatest load among those of the backend's pods."""
     return max((pod.owner for pod in backend.pods), key=lambda owner: owner.load.demand if owner.load else 0)
 
 
@@ -73,6 +75,7 @@ def _overloaded_s(period: Sequence[_Interval]) -> float:
 
 
 def _failing_periods(intervals: Iterator[_Interval]) -> Iterator[list[_Interval]]:
+    """Yield each run of consecutive intervals in which requests fail. The last run may be empty."""
     period: list[_Interval] = []
     for interval in intervals:
         if interval.failed_fraction:
@@ -84,7 +87,10 @@ def _failing_periods(intervals: Iterator[_Interval]) -> Iterator[list[_Interval]
 
 
 def _intervals(backend: Backend, changes: Sequence[EndpointChange], *, certain: bool = False) -> Iterator[_Interval]:
-    """Yield the periods between changes. The last never ends. With `certain`, a possible demand is left out."""
+    """Yield the periods between endpoint changes, each with the fraction of requests that fail. The last never ends.
+
+    With `certain`, the loads' `possible_demand` is ignored.
+    """
     loads = [owner.load for owner in dict.fromkeys(pod.owner for pod in backend.pods) if owner.load is not None]
     if certain:
         loads = [replace(load, possible_demand=0) for load in loads]
@@ -97,9 +103,12 @@ def _intervals(backend: Backend, changes: Sequence[EndpointChange], *, certain: 
         end_s = changes[end].time_s if end < len(changes) else inf
         if end_s == change.time_s:
             continue
+        # The unary plus drops nodes with a count of zero. Terminating pods serve only while no other pod does.
         serving = +nodes[Traffic.SERVING] or +nodes[Traffic.DRAINING]
         endpoints = serving.total() + nodes[Traffic.FAILING].total()
         demands |= {node: sum(load.demand_on(node) for load in loads) for node in serving.keys() - demands.keys()}
+        # A demand is the number of pods that the load needs. Each pod gets 1 / endpoints of the requests and can
+        # handle 1 / demand of them, so the difference fails.
         short = {node: count for node, count in serving.items() if demands[node] - NEGLIGIBLE_DEMAND > endpoints}
         excess = sum(count * (1 / endpoints - 1 / demands[node]) for node, count in short.items())
         fraction = nodes[Traffic.FAILING].total() / endpoints + excess if serving else 1.0
@@ -107,14 +116,19 @@ def _intervals(backend: Backend, changes: Sequence[EndpointChange], *, certain: 
 
 
 def assumptions(cluster: Cluster, snapshot: Snapshot) -> Iterator[str]:
-    """Yield the sources of usage, or that load was not evaluated, and why Prometheus is not among them."""
+    """Yield sentences that say where the CPU usage came from, and for which workloads the load was not evaluated."""
     if problem := snapshot.recorded_usage.problem:
         yield f"the load is no higher than now, because its peak could not be read: {problem}"
     sources = {owner.load.usage.source for owner in cluster.owners if owner.load is not None}
     if not sources:
         yield NOT_EVALUATED
         return
-    owners = (pod.owner for each in cluster.backends if each.serving > 1 and shares_load(each) for pod in each.pods)
+    owners = (
+        pod.owner
+        for backend in cluster.backends
+        if backend.serving > 1 and shares_load(backend)
+        for pod in backend.pods
+    )
     unknown = sorted({f"{owner.namespace}/{owner.name}" for owner in owners if owner.load is None})
     named = " or ".join(words for source, words in causes.SOURCES.items() if source in sources)
     yield f"load is the CPU usage {named}" + (f"; not evaluated for {join_truncated(unknown)}" if unknown else "")

@@ -45,10 +45,11 @@ def two_replicas(workload: Workload) -> Patch | None:
 
 
 def replicas(workload: Workload, count: int) -> Patch | None:
-    """Return a patch for at least `count` replicas. It is for the HorizontalPodAutoscaler, which would undo another.
+    """Return a patch that raises the workload to at least `count` replicas.
 
-    The autoscaler's maximum grows by as much as its minimum if it would otherwise leave no room above it. There is no
-    patch for a workload that may hold state or must run only once.
+    If the workload has a HorizontalPodAutoscaler, the patch raises the autoscaler's minimum, because the autoscaler
+    would undo a change of `spec.replicas`. If the maximum would then leave no room for scaling, it grows by as much as
+    the minimum. There is no patch for a workload that may hold state, must run only once, or has a custom scaler.
 
     Source: Kubernetes documentation, "Horizontal Pod Autoscaling".
     """
@@ -68,25 +69,26 @@ def replicas(workload: Workload, count: int) -> Patch | None:
 def topology_spread(workload: Workload, topology_key: str) -> Patch | None:
     """Return a patch that adds a topology spread constraint for `topology_key`.
 
-    It is only preferred. A required one counts a full node or zone as an empty domain, and so leaves the pods of an
-    autoscaler or of a rollout's surge Pending while other nodes have room. With a skew of 1, the preference outweighs
-    the scheduler's scores for resources.
+    The constraint is a preference (ScheduleAnyway). A required constraint counts a full node or zone as an empty
+    domain, and so leaves the pods of an autoscaler or of a rollout's surge Pending while other nodes have room. With a
+    skew of 1, the preference outweighs the scheduler's scores for resources.
 
-    The selector is the workload's own, because a scheduler that ignores matchLabelKeys counts no pod for an empty one.
-    There is no patch if it would be merged into a required constraint or one with another selector, or change nothing.
+    The constraint repeats the workload's own selector, because a scheduler that ignores matchLabelKeys would count no
+    pod for an empty selector. There is no patch if the workload already has a constraint for this key that is required,
+    selects other pods, or is equivalent.
 
     Source: Kubernetes documentation, "Pod Topology Spread Constraints".
     """
     selector = _own_selector(workload)
-    existing = [each for each in workload.spec.topology_spread_constraints or () if each.topology_key == topology_key]
+    existing = [rule for rule in workload.spec.topology_spread_constraints or () if rule.topology_key == topology_key]
     if workload.kind not in REVISION_LABELS or selector is None:
         return None
     if len(existing) > 1 or any(
-        not selectors.matches(each.label_selector or selector, workload.pod_labels) for each in existing
+        not selectors.matches(rule.label_selector or selector, workload.pod_labels) for rule in existing
     ):
         return None
     if any(
-        each.when_unsatisfiable == "DoNotSchedule" or (each.max_skew == 1 and each.label_selector) for each in existing
+        rule.when_unsatisfiable == "DoNotSchedule" or (rule.max_skew == 1 and rule.label_selector) for rule in existing
     ):
         return None
     constraint: dict[str, Any] = {
@@ -103,9 +105,9 @@ def topology_spread(workload: Workload, topology_key: str) -> Patch | None:
 def readiness_probe(workload: Workload) -> Patch | None:
     """Return a patch that adds a TCP readiness probe on a port to which a Service sends requests.
 
-    An HTTP probe's path cannot be guessed. Nothing may listen on another port, so that the pod would never be Ready.
-    The same goes for the port of a debugger or profiler. An application behind a proxy may listen only on localhost, so
-    it gets a probe only on the port of its liveness probe.
+    The probe uses TCP because the path for an HTTP probe can't be guessed. It avoids ports that no Service uses, and
+    those of debuggers and profilers: if nothing listened there, the pod would never become Ready. An application behind
+    a proxy may listen only on localhost, so it gets a probe only on the port of its liveness probe.
     """
     ports = _service_port_to_probe(workload)
     for container in unprobed_behind_proxy(workload.spec):
@@ -113,15 +115,18 @@ def readiness_probe(workload: Workload) -> Patch | None:
         if liveness and (action := liveness.http_get or liveness.tcp_socket) and not action.host:
             ports.setdefault(container.name, action.port)
     containers = [
-        {"name": each.name, "readinessProbe": {"tcpSocket": {"port": ports[each.name]}, "periodSeconds": 2}}
-        for each in workload.spec.containers or ()
-        if each.name in ports
+        {"name": container.name, "readinessProbe": {"tcpSocket": {"port": ports[container.name]}, "periodSeconds": 2}}
+        for container in workload.spec.containers or ()
+        if container.name in ports
     ]
     return patch_pod_spec(workload, {"containers": containers}) if containers else None
 
 
 def _service_port_to_probe(workload: Workload) -> dict[str, int | str]:
-    """Return the port of the first unprobed container to which a Service leads, by the container's name."""
+    """Return {container name: port} for the first container behind a Service that has no readiness probe.
+
+    A port with a name such as `http` or `grpc` is preferred. The result is empty if there is no such container.
+    """
     service_ports = [port for service in workload.services for port in service.spec.ports or ()]
     service_ports = [port for port in service_ports if not is_metrics_port(port, workload.containers)]
     for container in workload.spec.containers or ():
@@ -143,10 +148,11 @@ def grace_period(workload: Workload, seconds: int) -> Patch | None:
 
 
 def short_tolerations(workload: Workload) -> Patch | None:
-    """Return a patch that shortens the tolerations for failed nodes. It repeats the others, as it replaces the list.
+    """Return a patch that shortens the tolerations for failed nodes.
 
-    There is none for a workload that may hold state or must run only once: a short network outage would then delete its
-    data, or start a second pod while the first still runs.
+    The patch replaces the whole list, so it repeats the workload's other tolerations. There is no patch for a workload
+    that may hold state or must run only once: a short network outage would then delete its data, or start a second pod
+    while the first still runs.
 
     Source: Kubernetes documentation, "Update API Objects in Place Using kubectl patch".
     """

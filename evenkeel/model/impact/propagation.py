@@ -35,6 +35,7 @@ class ServiceGraph:
         self.down_now: dict[str, Estimate] = {}
         """An unknown estimate for each dependency that does not serve even without a disruption."""
         linked = set()
+        # The strongest links come first, so that a weaker link between the same backends is skipped.
         for source, target, edge in sorted(links, key=lambda link: list(Strength).index(link.edge.strength)):
             if (source.key, target.key, edge.external_only) in linked:
                 continue
@@ -63,17 +64,20 @@ class ServiceGraph:
         return self._names[key]
 
     def dependencies(self, key: str) -> list[Dependency]:
-        """Return what the backend needs."""
+        """Return the services that the backend with this key depends on."""
         return list(self._dependencies.get(key, {}).values())
 
     def propagate(self, outages: Mapping[str, Estimate]) -> dict[str, list[Estimate]]:
-        """Return the outages that each backend inherits from the given ones: the worst, and the worst certain one.
+        """Return the outages that each backend inherits from its direct and indirect dependencies, by its key.
 
-        An outage is only `possible` once it has crossed an inferred edge. Ingress and gateway controllers affect the
+        A backend inherits the worst of the `outages` that reach it, and also the worst certain one if that differs. An
+        outage becomes `possible` once it has crossed an inferred edge. Ingress and gateway controllers affect the
         services behind them, but not the callers of those services inside the cluster.
         """
         inherited: dict[str, list[Estimate]] = defaultdict(list)
         reached: set[tuple[str, bool, bool]] = set()
+        # Search breadth-first from each outage to its callers, starting with the worst outage. `reached` has
+        # (backend key, certain, external only) for each inherited outage, so that a milder one is not added later.
         roots = [key for key in outages if key in self._callers]
         for root in sorted(roots, key=lambda key: outages[key].severity, reverse=True):
             outage = outages[root]
@@ -93,17 +97,21 @@ class ServiceGraph:
         return inherited
 
     def compound(self, outages: Mapping[str, Estimate]) -> dict[str, Estimate]:
-        """Return an estimate for each backend that suffers from several of the partial `outages` of one disruption.
+        """Return a combined estimate for each backend that several partial `outages` of one disruption affect.
 
-        A request fails if it meets a failed pod of the service, or of any that the service certainly needs. Each of
-        these pods is chosen independently.
+        A request fails if it reaches a failed pod of the service, or of any service that it certainly needs. The pods
+        are chosen independently, so the probabilities of success are multiplied.
         """
-        partial = {key: each for key, each in outages.items() if each.effect is Effect.PART and not each.possible}
+        partial = {
+            key: outage for key, outage in outages.items() if outage.effect is Effect.PART and not outage.possible
+        }
         fractions = defaultdict(list)
         for root, outage in partial.items():
             for key in self._with_certain_callers(root):
                 fractions[key].append(outage.failed_fraction)
-        combined = {key: 1 - prod(1 - one for one in each) for key, each in fractions.items() if len(each) > 1}
+        combined = {
+            key: 1 - prod(1 - share for share in shares) for key, shares in fractions.items() if len(shares) > 1
+        }
         inherited = self.propagate(partial) if combined else {}
         return {
             key: replace(partial.get(key) or worst_estimate(inherited[key]), failed_fraction=fraction)
@@ -111,6 +119,7 @@ class ServiceGraph:
         }
 
     def _with_certain_callers(self, root: str) -> set[str]:
+        """Return the key `root` and the keys of all backends that certainly need it, directly or indirectly."""
         reached = {root}
         queue = deque(reached)
         while queue:
@@ -133,10 +142,12 @@ def _why_down(backend: Backend) -> str:
 
 
 def _prepend(name: str, chain: tuple[str, ...]) -> tuple[str, ...]:
+    """Return the chain with `name` in front. At `MAX_CHAIN_LENGTH`, an ellipsis replaces the names after the first."""
     return (name, *chain) if len(chain) < MAX_CHAIN_LENGTH else (name, "…", *chain[2:])
 
 
 def _inherit(outage: Estimate, certain: bool, chain: Sequence[str]) -> Estimate:
+    """Return a dependency's outage as a caller sees it. `chain` names the services from the caller to the dependency."""
     if outage.effect is Effect.UNKNOWN:
         reason = outage.reason and Reason(outage.reason.code, f"it needs {chain[-1]}: {outage.reason}")
         return replace(outage, chain=chain, reason=reason)

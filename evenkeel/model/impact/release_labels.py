@@ -31,7 +31,10 @@ def selector_races(owner: Owner, target: str) -> dict[str, Estimate]:
 
 
 def _release_label(service: Service, workload: Workload) -> str:
-    """A label in the workload's own selector can't change, because that selector is immutable."""
+    """Return the key of a label in the Service's selector whose value changes with each release, or an empty string.
+
+    A label that is also in the workload's own selector can't change, because that selector is immutable.
+    """
     selector = getattr(workload.object.spec, "selector", None)
     fixed = getattr(selector, "match_labels", None) or {}
     for key, value in (service.spec.selector or {}).items():
@@ -41,5 +44,6 @@ def _release_label(service: Service, workload: Workload) -> str:
 
 
 def _is_tag(value: str, workload: Workload) -> bool:
+    """Return whether `value` is the tag of one of the workload's images, with or without a leading "v"."""
     images = (container.image.partition("@")[0] for container in workload.spec.containers or ())
     return any(image.endswith((f":{value}", f":v{value}")) for image in images)

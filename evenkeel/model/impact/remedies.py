@@ -1,4 +1,7 @@
-"""Which patches to try, and what they must not make worse. `evenkeel fix` and "Fix first" share these rules."""
+"""Chooses the causes to patch, and detects what a patch makes worse.
+
+`evenkeel fix` and the report's "Fix first" share these rules.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,7 @@ from evenkeel.kube.snapshot.views.workloads import all_workloads
 from evenkeel.model.simulation.builders.quota_excess import quota_excess
 
 TOLERANCE = 1.0
-"""A fix must cost nothing, so any longer outage or greater share of failed requests counts."""
+"""The factor by which a patch may raise an outage's duration or share of failed requests. No increase is allowed."""
 
 WaivedFindings = Collection[tuple[str, str]]
 """The control's id and the object's reference of each finding that a waiver accepts."""
@@ -29,13 +32,15 @@ class Harm(NamedTuple):
 
 
 def open_causes(rows: Iterable[Row], waived: WaivedFindings) -> Iterator[Cause]:
-    """Yield the causes of failed requests in the scenarios that must be survived, except for the waived ones.
+    """Yield each cause that should be fixed, once: it has a remedy, and no waiver accepts it.
 
-    A cell counts even if it is within its limit. Only the first cause of each object in a cell counts. The others
-    prolong an outage that should not happen at all.
+    The causes come from the cells that have a limit, a partial outage or a blocked operation, even if the cell is
+    within its limit. Only the first cause for each object in a cell counts, because the later ones merely prolong an
+    outage that should not happen at all.
     """
     cells = [cell for row in rows if not row.waived for cell in row.cells]
-    seen = {(cause.object, cause.remedy) for cell in cells if cell.waived for cause in cell.causes[:1]}
+    waived_roots = [cell.causes[0] for cell in cells if cell.waived and cell.causes]
+    seen = {(cause.object, cause.remedy) for cause in waived_roots}
     for cell in filter(_matters, cells):
         first_by_object = {cause.object: cause for cause in reversed(cell.causes)}
         for cause in reversed(first_by_object.values()):
@@ -50,28 +55,38 @@ def _matters(cell: Cell) -> bool:
 
 
 def namespace_of(cause: Cause) -> str:
-    """Return the namespace of the cause's object. Its patch has none if its manifest has none."""
+    """Return the namespace of the cause's object. The cause's patch omits it if the object's manifest does."""
     return cause.object.partition(" ")[2].partition("/")[0]
 
 
 def adds_replicas(patch: Patch) -> bool:
-    """Return whether a patch raises a number of pods. That changes which other patches are needed, so it goes first."""
+    """Return whether a patch sets `replicas` or `minReplicas`.
+
+    Such a patch is applied first, because it changes which other patches are needed.
+    """
     return not {"replicas", "minReplicas"}.isdisjoint(patch.manifest["spec"])
 
 
 def exceeded_quotas(old: Snapshot, new: Snapshot) -> Iterator[Harm]:
-    """Yield the quotas that are exceeded by more. That leaves outages as they are, so the cells may not show it."""
+    """Yield a harm for each quota that the pods exceed by more in the `new` snapshot than in the `old` one.
+
+    Comparing cells may not reveal this, because pods that are never created leave the outages as they were.
+    """
     known = quota_excess(old)
     for (namespace, quota, resource), amount in quota_excess(new).items():
         if amount > known.get((namespace, quota, resource), 0):
             old_counts = {workload.reference: workload.effective_replicas for workload in all_workloads(old)}
             neighbors = (workload for workload in all_workloads(new) if workload.namespace == namespace)
-            scaled = [each.reference for each in neighbors if each.effective_replicas != old_counts.get(each.reference)]
+            scaled = [
+                neighbor.reference
+                for neighbor in neighbors
+                if neighbor.effective_replicas != old_counts.get(neighbor.reference)
+            ]
             yield Harm(f"the pods would exceed {resource} of {quota}", scaled)
 
 
 def worse_cells(before: Sequence[Row], after: Sequence[Row]) -> Iterator[Harm]:
-    """Yield the cells that are worse, unknown or gone after a change, and the rows that are down or gone."""
+    """Yield a harm for each cell that a change makes worse, unknown or absent, and each row that is down or absent."""
     rows = {row.name: row for row in after}
     for old_row in before:
         row = rows.get(old_row.name)
@@ -91,6 +106,7 @@ def worse_cells(before: Sequence[Row], after: Sequence[Row]) -> Iterator[Harm]:
 
 
 def _worsening(old: Cell | None, new: Cell) -> str:
+    """Return "get worse" or "become unknown" if the cell does so, and otherwise an empty string."""
     if (
         old
         and old.causes
@@ -100,4 +116,6 @@ def _worsening(old: Cell | None, new: Cell) -> str:
         # Even a possible overload includes the requests that certainly fail at a dead node, and those remain.
         old = replace(old, possible=False)
     direction = compare(old or Cell(scenario=new.scenario, effect=Effect.OK), new, TOLERANCE)
-    return "become unknown" if direction is Direction.UNKNOWN else "get worse" if direction is Direction.WORSE else ""
+    if direction is Direction.UNKNOWN:
+        return "become unknown"
+    return "get worse" if direction is Direction.WORSE else ""

@@ -21,7 +21,7 @@ from evenkeel.model.simulation.builders.loads import NEGLIGIBLE_DEMAND
 from evenkeel.model.simulation.model import Backend, Cluster, Owner
 
 MAX_GROWTH = 4
-"""No more than this many times the pods that the load needs, or that there are now, are proposed."""
+"""The search ends at this multiple of the pods that the load needs, or of the current pods if there are more."""
 MAX_UTILIZATION = 0.8
 """The share of their CPU that the remaining pods may need. Above it, a pod may not work off the requests that queue.
 
@@ -30,14 +30,17 @@ It is also the default target of a HorizontalPodAutoscaler.
 
 
 class Recommendation(NamedTuple):
-    """The number of `replicas`, or the `obstacle` because of which no number is enough."""
+    """The number of `replicas` that carries the load, or an `obstacle` that says why no number does."""
 
     replicas: int = 0
     obstacle: str = ""
 
 
 def replicas_for_load(owner: Owner, backend: Backend, cluster: Cluster, scenario: Scenario) -> Recommendation:
-    """Return the fewest replicas of the owner that are enough when the scheduler has placed them all anew."""
+    """Return the fewest replicas of the owner that still carry the backend's load in the worst case of the scenario.
+
+    All of the owner's pods are scheduled anew for this, in a transaction that is undone. The result is cached.
+    """
     key = replicas_for_load, owner, backend, scenario
     if key not in cluster.state.cache:
         with cluster.state.transaction():
@@ -47,6 +50,11 @@ def replicas_for_load(owner: Owner, backend: Backend, cluster: Cluster, scenario
 
 
 def _search(owner: Owner, backend: Backend, cluster: Cluster, scenario: Scenario) -> Recommendation:
+    """Remove the owner's pods, and schedule new ones one at a time until those that survive can carry the load.
+
+    The result is always more than the current number of pods. This changes `cluster.state`, so call it in a
+    transaction.
+    """
     assert owner.load is not None
     state = cluster.state
     info = owner.pods[0].replacement_info
@@ -94,6 +102,7 @@ def _lost(nodes: Sequence[NodeInfo], owner: Owner, replicas: int, cluster: Clust
 
 
 def _evictable(owner: Owner, replicas: int) -> int:
+    """Return how many of `replicas` pods the owner's first disruption budget lets a drain evict, or all without one."""
     with suppress(InvalidValueError):
         for budget in owner.pods[0].budgets:
             return max(0, replicas - desired_healthy(budget.object, replicas))

@@ -31,23 +31,31 @@ def shutdown_delay(workload: Workload, seconds: float) -> Patch | None:
     such as a database proxy. Sidecar containers stop after them anyway. A hook that does something else is never
     replaced. There is no patch if a serving container has such a hook, or if a container has no way to sleep.
     """
-    containers = [each for each in workload.spec.containers or () if each.image != ISTIO_AUTO_IMAGE]
+    containers = [container for container in workload.spec.containers or () if container.image != ISTIO_AUTO_IMAGE]
     serving = {container.name for _, container in serving_containers(workload)}
     configs = {container.name: shutdown_config(container) for container in containers}
-    longest_s = max((each.serves_after_deletion_s for name, each in configs.items() if name in serving), default=0)
+    longest_s = max((config.serves_after_deletion_s for name, config in configs.items() if name in serving), default=0)
     sleep_s = ceil(max(seconds, longest_s))
-    too_early = [each for each in containers if configs[each.name].serves_after_deletion_s < max(seconds, longest_s)]
-    if not serving or any(each.name in serving and _has_other_hook(each) for each in too_early):
+    too_early = [
+        container
+        for container in containers
+        if configs[container.name].serves_after_deletion_s < max(seconds, longest_s)
+    ]
+    if not serving or any(container.name in serving and _has_other_hook(container) for container in too_early):
         return None
     is_native = has_native_sleep(workload.snapshot)
-    hooks = {each.name: _sleep(each, sleep_s, is_native=is_native) for each in too_early if not _has_other_hook(each)}
+    hooks = {
+        container.name: _sleep(container, sleep_s, is_native=is_native)
+        for container in too_early
+        if not _has_other_hook(container)
+    }
     if not hooks or None in hooks.values():
         return None
     spec: dict[str, Any] = {
         "containers": [{"name": name, "lifecycle": {"preStop": hook}} for name, hook in hooks.items()]
     }
     changed = [configs[name] for name in hooks]
-    needed_s = sleep_s + max((each.shutdown_delay_s or 0) + (each.drain_timeout_s or 0) for each in changed)
+    needed_s = sleep_s + max((config.shutdown_delay_s or 0) + (config.drain_timeout_s or 0) for config in changed)
     grace_s = workload.spec.grace_seconds
     # The sleep counts towards the grace period, so one that was set on purpose grows by as much.
     if grace_s != DEFAULT_GRACE_S or sleep_s > SHUTDOWN_DELAY_S or needed_s + MIN_DRAIN_S > grace_s:
@@ -56,7 +64,7 @@ def shutdown_delay(workload: Workload, seconds: float) -> Patch | None:
 
 
 def has_native_sleep(snapshot: Snapshot) -> bool:
-    """Return whether the API server and all kubelets know the sleep action. An unknown version is a current one."""
+    """Return whether the API server and all kubelets support the sleep action. An unknown version counts as current."""
     return (snapshot.derive(cluster_minor) or SLEEP_ACTION_SINCE_MINOR) >= SLEEP_ACTION_SINCE_MINOR
 
 
@@ -67,14 +75,16 @@ def has_sleep_action(patch: Patch) -> bool:
 
 
 def _has_other_hook(container: Container) -> bool:
+    """Return whether the container has a preStop hook that is not the sleep action."""
     hook = container.lifecycle.pre_stop if container.lifecycle is not None else None
     return hook is not None and hook.sleep is None
 
 
 def _sleep(container: Container, seconds: int, *, is_native: bool) -> dict[str, Any] | None:
-    """Return a hook that sleeps, or None if that takes a shell and nothing shows that the image has one.
+    """Return a preStop hook that sleeps for `seconds`, or None if the container has no known way to sleep.
 
-    In an image without one, such as a distroless image, the hook would fail and the container would stop at once.
+    Without the native sleep action, the hook needs a shell that the container's command or probes already use. In an
+    image without a shell, such as a distroless image, the hook would fail and the container would stop at once.
     """
     if is_native:
         return {"sleep": {"seconds": seconds}}

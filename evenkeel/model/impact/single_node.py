@@ -18,9 +18,10 @@ _INDEPENDENT_CONTROLS = frozenset({"SYS-01", "APP-13"})  # a second worker would
 
 
 def blame_single_node(rows: Sequence[Row], snapshot: Snapshot, cluster: Cluster) -> list[Row]:
-    """Return the rows with one common cause for all that the loss of the only worker node does.
+    """Return the rows, with the cause "only one node" in the cells that are about losing the only worker node.
 
-    That applies to one node, and to one worker with one control-plane node, unless nodes are added on demand.
+    This applies to a cluster of one node, or of one worker and one control-plane node, that has no node autoscaler. The
+    rows of other clusters, and of manifests, are returned unchanged.
     """
     if not snapshot.live or cluster.unknown_nodes or cluster.autoscaler is not None:
         return list(rows)
@@ -35,6 +36,7 @@ def blame_single_node(rows: Sequence[Row], snapshot: Snapshot, cluster: Cluster)
 
 
 def _blame(cell: Cell, row: Row, cause: Cause, node_count: int) -> Cell:
+    """Return the cell with `cause` as its only cause, unless a second worker would not help in this cell."""
     if cell.scenario not in _WITHOUT_THE_NODE or not cell.causes:
         return cell
     is_elsewhere = row.shared or cell.scenario is Scenario.CONTROL_PLANE

@@ -29,7 +29,10 @@ from evenkeel.model.simulation.simulate import Disruption
 
 
 class Races:
-    """Finds the races in the disruptions of one snapshot. It builds the cause of each workload once."""
+    """Finds termination races, in which a deleted pod stops while clients still send it requests.
+
+    An instance serves one snapshot, and caches the cause for each owner.
+    """
 
     def __init__(self) -> None:
         self._causes: dict[Owner, list[Cause]] = {}
@@ -44,12 +47,15 @@ class Races:
                     by_backend[backend].append(pod)
             for backend, members in by_backend.items():
                 pod = max(members, key=_race_s)
-                serving = max(2, backend.serving)  # where nothing else fails, another pod serves by then
+                # The race only matters where the simulation finds no outage, so another pod is serving by then.
+                serving = max(2, backend.serving)
                 share = min(len(members), serving - 1) / serving
                 if backend.key not in estimates or share > estimates[backend.key].failed_fraction:
                     causes = self._causes_of(pod)
                     estimates[backend.key] = Estimate(Effect.PART, _race_s(pod), share, target, causes, True)
-        return estimates | selector_races(disruption.owner, target) if isinstance(disruption, Rollout) else estimates
+        if isinstance(disruption, Rollout):
+            return estimates | selector_races(disruption.owner, target)
+        return estimates
 
     def _causes_of(self, pod: SimulatedPod) -> list[Cause]:
         owner = pod.owner
@@ -81,7 +87,10 @@ def deaths_behind_proxies(backends: Iterable[Backend]) -> dict[str, Estimate]:
 
 
 def _depends_on_endpoints(backend: Backend) -> bool:
-    """The clients of a quorum that has only headless Services know all its members, and turn to another."""
+    """Return whether the backend's clients rely on a Service to stop sending requests to a deleted pod.
+
+    The clients of a quorum that has only headless Services don't: they know all members, and turn to another one.
+    """
     return any(not service.headless or backend.election is None for service in backend.services)
 
 
@@ -106,7 +115,10 @@ def _has_race(pod: SimulatedPod) -> bool:
 
 
 def _race_s(pod: SimulatedPod) -> float:
-    """A proxy that applies changes only at intervals learns of a deletion that much later."""
+    """Return the seconds for which requests to the pod may fail after its deletion, or 0 if it has no race.
+
+    A proxy that applies endpoint changes only at intervals makes the race longer.
+    """
     seconds = max(pod.lifecycle.race_s, _health_check_race_s(pod))
     for backend in pod.backends:
         if reload := backend.proxy_reload:
@@ -115,9 +127,11 @@ def _race_s(pod: SimulatedPod) -> float:
 
 
 def _health_check_race_s(pod: SimulatedPod) -> float:
-    """With externalTrafficPolicy Local, a node that has lost its last pod drops requests until a health check fails.
+    """Return the seconds for which a load balancer may still use the pod's node after the pod has stopped, or 0.
 
-    A pod that is itself a load balancer's target has no such race: its steps last until it is deregistered.
+    With externalTrafficPolicy Local, a node that has lost its last pod drops requests until a health check fails. A pod
+    that is itself a load balancer's target has no such race, because its `on_deletion` steps last until it is
+    deregistered.
     """
     for backend in pod.backends:
         for service in backend.services:
@@ -127,6 +141,7 @@ def _health_check_race_s(pod: SimulatedPod) -> float:
 
 
 def _batch_size(owner: Owner) -> int:
+    """Return how many of the owner's pods a rollout replaces at once."""
     with suppress(InvalidValueError):
         if owner.workload is not None and (bounds := rollout_bounds(owner.workload, owner.replicas)):
             return max(1, bounds.unavailable, bounds.surge)
@@ -134,7 +149,10 @@ def _batch_size(owner: Owner) -> int:
 
 
 def _evicted(pods: Iterable[SimulatedPod]) -> list[SimulatedPod]:
-    """Return the pods with a race that a drain evicts at once. Each backend keeps one, whose turn may come later."""
+    """Return the pods with a termination race that a drain evicts at once, as far as their disruption budgets allow.
+
+    One pod is included even if its budget allows no eviction now, because it may be evicted later.
+    """
     evicted = []
     counts: Counter[object] = Counter()
     for pod in filter(_has_race, pods):

@@ -12,7 +12,10 @@ from evenkeel.model.simulation.model import Backend, Owner
 
 
 def with_doubt(cell: Cell, backend: Backend, snapshot: Snapshot) -> Cell:
-    """Return `?` if an admission policy or an unseen Namespace may remove the primary cause, or else the cell."""
+    """Return an unknown cell if something outside the manifests may remove the cell's root cause, or else the cell.
+
+    An admission policy may add a disruption budget or a spread rule, and a Namespace's label may add a readiness gate.
+    """
     if snapshot.live or not cell.causes or cell.effect in (Effect.OK, Effect.UNKNOWN):
         return cell
     cause = cell.causes[0]
@@ -32,6 +35,7 @@ def with_doubt(cell: Cell, backend: Backend, snapshot: Snapshot) -> Cell:
 
 
 def _doubt(cause: Cause, owner: Owner, snapshot: Snapshot) -> str:
+    """Return what may remove the cause without appearing in the owner's manifest, or an empty string."""
     if cause.code is CauseCode.NO_READINESS_GATE:
         if snapshot.get_object(Namespace, "", owner.namespace) is not None:
             return ""

@@ -94,6 +94,7 @@ def apply_changes(snapshot: Snapshot, changes: Iterable[Change]) -> Snapshot:
     if not snapshot.live:
         return snapshot.with_objects(objects)
     usage = snapshot.derive(cpu_usage)
+    # Scale a workload up if its autoscaler was changed and now asks for more replicas than it has.
     for workload in snapshot.with_objects(objects).derive(all_workloads):
         if id(workload.autoscaler) in changed and workload.replicas < workload.effective_replicas:
             target = {"namespace": workload.namespace, "name": workload.name}
@@ -104,7 +105,8 @@ def apply_changes(snapshot: Snapshot, changes: Iterable[Change]) -> Snapshot:
             # An autoscaler keeps the pods that today's load needs.
             replicas = max(workload.effective_replicas, workload.replicas if workload.reference in usage else 0)
             _reschedule_pods(workload, replicas, snapshot, objects)
-    measured = [each for sources in usage.values() for each in sources.values()]  # new pods get the same load
+    # The new pods get the load that was measured for the old ones.
+    measured = [entry for sources in usage.values() for entry in sources.values()]
     return snapshot.with_objects(objects).with_usage(msgspec.structs.replace(snapshot.recorded_usage, entries=measured))
 
 
@@ -137,6 +139,7 @@ def _apply_change(change: Change, objects: dict[type[Object], list[Object]]) -> 
 
 
 def _patched(original: Object, change: Change) -> Object:
+    """Return a copy of the object with the change merged in. Raise `WhatIfError` if it is invalid or has no effect."""
     before = msgspec.to_builtins(original)
     try:
         patched = msgspec.convert(merging.merge(before, dict(change)), type(original))

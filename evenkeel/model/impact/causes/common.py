@@ -11,7 +11,8 @@ from evenkeel.model.impact import cluster_version
 from evenkeel.model.simulation.model import Owner
 from evenkeel.model.simulation.registry import adapter_for
 
-MEMBER_CONTROLS = ("APP-01", "LCM-12", "LCM-16", "LCM-17", "LCM-18")  # which one reports it depends on the product
+MEMBER_CONTROLS = ("APP-01", "LCM-12", "LCM-16", "LCM-17", "LCM-18")
+"""The controls that report a workload with too few pods. Which of them does so depends on the product."""
 SCALING_CHECK = "first check that the operator supports scaling a running cluster"
 
 
@@ -28,7 +29,11 @@ def workload_cause(
     *controls: str,
     patch: Callable[[Workload], Patch | None] = lambda _: None,
 ) -> Cause:
-    """Return a cause that lies in the owner. `patch` is offered only for a workload that no operator manages."""
+    """Return a cause that lies in the owner. `controls` are the ids of the controls that check for it.
+
+    `patch` builds the fix from the owner's workload. The cause has no patch if an operator manages the workload, or if
+    the cluster is too old for the patch. In the second case, the remedy names the version that is needed.
+    """
     offered = None
     if owner.workload is not None and owner.operator is None and (wanted := patch(owner.workload)):
         offered = cluster_version.for_cluster(wanted, owner.workload.snapshot)
@@ -45,7 +50,11 @@ def workload_cause(
 
 
 def scaling_remedy(owner: Owner, general_remedy: str) -> str:
-    """Return what the adapter of the owner's operator advises for too few members, or else `general_remedy`."""
+    """Return the remedy for an owner with too few pods.
+
+    If an operator manages the pods, this is the advice of the operator's adapter. Without such advice it is
+    `general_remedy`, with a warning that the operator may not support scaling.
+    """
     if owner.operator is None:
         return general_remedy
     adapter = adapter_for(owner)

@@ -46,17 +46,27 @@ def slow_replacement(owner: Owner) -> Cause:
 def drain_deadline(owner: Owner, deadline: Deadline) -> Cause:
     """Return the cause for a pod that is still not evicted when its drain runs out of time."""
     minutes, seconds = divmod(deadline.seconds, 60)
-    when = f"after {deadline.seconds:g} s" if seconds else f"after {minutes:g} min" if minutes else "in the end"
+    if seconds:
+        when = f"after {deadline.seconds:g} s"
+    elif minutes:
+        when = f"after {minutes:g} min"
+    else:
+        when = "in the end"
     if deadline.action is AtDeadline.GIVE_UP:
         problem = f"holds up a drain, so that {deadline.provider} stops the upgrade {when}"
     else:
         problem = f"holds up a drain, so that {deadline.provider} deletes its pods by force {when}"
-        problem += ", less their grace period" * deadline.includes_grace
+        if deadline.includes_grace:
+            problem += ", less their grace period"
     return workload_cause(CauseCode.DRAIN_DEADLINE, owner, problem)
 
 
 def budget_blocks_evictions(owner: Owner, budget: Budget, reason: str) -> Cause:
-    """Return the cause for a PodDisruptionBudget that allows no eviction."""
+    """Return the cause for a PodDisruptionBudget that allows no eviction.
+
+    The cause has a patch only if the budget's own settings are at fault. It has none if an operator manages the budget,
+    or if the budget only waits for pods that are not Ready.
+    """
     resource = budget.object
     problem = f"allows no eviction: {reason}"
     if operator := resource.controller:

@@ -1,4 +1,4 @@
-"""The cause for pods that can't carry the load of those that are lost, with the number of replicas that could."""
+"""Builds the cause for an overload after pods are lost, and recommends a number of replicas that avoids it."""
 
 from __future__ import annotations
 
@@ -28,29 +28,36 @@ _LOSSES = (Scenario.POD, Scenario.NODE, Scenario.ZONE, Scenario.SPOT, Scenario.D
 def overload(
     owner: Owner, backend: Backend, cluster: Cluster, scenario: Scenario, seconds: float, scaled: int
 ) -> Cause:
-    """Return the cause for an overload of `seconds`, in which an autoscaler has `scaled` to so many replicas, or 0."""
+    """Return the cause for an overload that lasts `seconds`.
+
+    `scaled` is the number of replicas that an autoscaler asked for in the simulation, or 0 if it asked for none.
+    """
     assert owner.load is not None
-    duration = (
-        "until fixed" if isinf(seconds) else f"for {seconds:.0f} s" if seconds < 90 else f"for {seconds / 60:.0f} min"
-    )
+    if isinf(seconds):
+        duration = "until fixed"
+    elif seconds < 90:
+        duration = f"for {seconds:.0f} s"
+    else:
+        duration = f"for {seconds / 60:.0f} min"
     load = _LOADS[owner.load.usage.source]
     problem = f"is overloaded {duration} if {scenario.traits.condition} at {load}{_autoscaler_part(owner, scaled)}"
     replicas, obstacle = replicas_for_load(owner, backend, cluster, scenario)
     if obstacle:
         remedy = f"Give its pods more CPU, or make room for more replicas: {obstacle}"
         return workload_cause(CauseCode.OVERLOAD, owner, problem, remedy)
-    # A workload has one number of replicas, so all of its cells name the one that also carries the other losses.
-    replicas = max(replicas, *(replicas_for_load(owner, backend, cluster, each).replicas for each in _LOSSES))
+    # A workload has one number of replicas, so every cell recommends a number that is enough in all scenarios.
+    replicas = max(replicas, *(replicas_for_load(owner, backend, cluster, loss).replicas for loss in _LOSSES))
     setting = "spec.replicas"
     if scaling := owner.load.scaling:
         setting = "its autoscaler's minimum" + (" and maximum" if scaling.maximum <= replicas else "")
     remedy = f"Raise {setting}, as {replicas} replicas would carry the load"
     return workload_cause(
-        CauseCode.OVERLOAD, owner, problem, remedy, patch=lambda each: patches.replicas(each, replicas)
+        CauseCode.OVERLOAD, owner, problem, remedy, patch=lambda workload: patches.replicas(workload, replicas)
     )
 
 
 def _autoscaler_part(owner: Owner, scaled: int) -> str:
+    """Return a clause that says why the owner's autoscaler does not prevent the overload, or an empty string."""
     scaling = owner.load.scaling if owner.load is not None else None
     if scaling is None or not (scaling.targets or scaling.obstacle):
         return ""

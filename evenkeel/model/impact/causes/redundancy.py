@@ -20,7 +20,11 @@ Source: Kubernetes documentation, "Well-Known Labels, Annotations and Taints".
 
 
 def single_replica(owner: Owner) -> Cause:
-    """Return the cause for a workload with one pod. If a second pod would be unsafe, the remedy says what to do."""
+    """Return the cause for a workload with one pod.
+
+    The remedy depends on whether an operator or an autoscaler sets the number of pods. If a second pod would be unsafe,
+    the remedy says what to do instead, and there is no patch.
+    """
     if owner.workload is None and owner.operator is None:
         return unmanaged_pod(owner)
     if owner.operator is not None and owner.operator.kind not in replication.TEMPLATE_OWNERS:

@@ -86,7 +86,7 @@ def surge_pod_opens_data(owner: Owner, data: SharedData) -> Cause:
 
 
 def surge_doubt(owner: Owner, data: SharedData) -> str:
-    """Return why the outcome of an update is unknown, if the program may or may not share its data."""
+    """Return the reason why an update is unknown: the old and the new pod may not be able to share their data."""
     return (
         f"the old and the new pod of {owner.reference} may both write to {data.volume}. {_stop_first_remedy(owner)} "
         f"(if they can share it, annotate it with {STATE_ANNOTATION}: replicated)"
@@ -105,17 +105,19 @@ def unschedulable_surge_pod(owner: Owner, reason: str) -> Cause:
         remedy = "Give the pods a node that they fit on: see their tolerations, affinity and requests"
         return workload_cause(CauseCode.UNSCHEDULABLE_SURGE_POD, owner, problem, remedy)
     if owner.workload is not None and data_shared_in_surge(owner.workload):
-        return workload_cause(
-            CauseCode.UNSCHEDULABLE_SURGE_POD, owner, problem, _stop_first_remedy(owner)
-        )  # a terminating pod still has its files open
+        # maxUnavailable 1 would not be safe here, because a terminating pod still has its files open.
+        return workload_cause(CauseCode.UNSCHEDULABLE_SURGE_POD, owner, problem, _stop_first_remedy(owner))
     return workload_cause(
         CauseCode.UNSCHEDULABLE_SURGE_POD, owner, problem, "Let an update stop a pod first: set maxUnavailable to 1"
     )
 
 
 def _stopping_first_may_help(workload: Workload) -> bool:
-    """It does not if the update does so already, or if no node would take the pod however empty it is."""
-    nodes = [each for each in workload.snapshot.objects.get(Node, ()) if isinstance(each, Node)]
+    """Return whether stopping an old pod first could make room for the new pod of an update.
+
+    It can't if the update already stops a pod first, or if no node would accept the pod even when empty.
+    """
+    nodes = [node for node in workload.snapshot.objects.get(Node, ()) if isinstance(node, Node)]
     if nodes and not any(accepts(node, workload.spec) for node in nodes):
         return False
     with suppress(InvalidValueError):

@@ -41,7 +41,7 @@ def find_blockers(timelines: Sequence[Timeline], pods: Sequence[SimulatedPod], c
 
 
 def _rests_on_unknowns(obstacle: Obstacle, timeline: Timeline, cluster: Cluster) -> bool:
-    """Return whether something that is not modelled or was not read could lift the refusal."""
+    """Return whether the blockage depends on something that is not modelled or not read, and so may not happen."""
     owner = obstacle.pod.owner
     replacement = timeline.obstacles.get(owner)
     unschedulable = replacement is not None and replacement.kind is ObstacleKind.UNSCHEDULABLE
@@ -49,7 +49,7 @@ def _rests_on_unknowns(obstacle: Obstacle, timeline: Timeline, cluster: Cluster)
 
 
 def find_drain_flags(pods: Sequence[SimulatedPod]) -> list[DrainFlag]:
-    """Return the flags that `kubectl drain` needs for these pods. It skips static pods without one.
+    """Return the flags that `kubectl drain` needs for these pods. Static pods need none, because it skips them.
 
     Source: Kubernetes documentation, "kubectl drain".
     """

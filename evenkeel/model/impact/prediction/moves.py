@@ -35,7 +35,11 @@ def read_moves(
 
 
 def _final_moves(timeline: Timeline) -> Iterator[Move]:
-    """Yield one move for each existing pod. If replacements were displaced too, it ends where the last one did."""
+    """Yield one move for each displaced pod that was on a node before the disruption.
+
+    If the pod's replacement is displaced too, as in an upgrade, the moves are joined into one that ends where the last
+    replacement runs.
+    """
     moves = []
     arrivals: dict[tuple[Owner, str], list[Move]] = defaultdict(list)
     for move in timeline.moves:
@@ -71,6 +75,7 @@ def _describe(move: Move, timeline: Timeline, scenario: Scenario, destinations_k
 
 
 def _reason(obstacle: Obstacle | None, scenario: Scenario) -> str:
+    """Return why a pod has no Ready replacement."""
     if obstacle is None:
         return "nothing replaces it"
     if obstacle.kind is ObstacleKind.UNSCHEDULABLE:

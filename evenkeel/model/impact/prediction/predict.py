@@ -1,4 +1,4 @@
-"""Answers the question before maintenance: what moves where, what blocks, and which services are affected."""
+"""Predicts a drain, upgrade or failure: where the pods move, what blocks it, and which services are affected."""
 
 from __future__ import annotations
 
@@ -59,8 +59,12 @@ def predict(
         return accept(predict_rows(model, profile, scenario, all_ways, names))
 
     def failing_services(simulated: Disruption) -> list[str]:
-        impacts = (each for each in service_impacts(rows_of(simulated), model, profile) if each.in_scope)
-        return [each.name for each in impacts if each.exceeds_limit or (each.cell.is_outage and not each.cell.waived)]
+        """Return the names of the services in scope that exceed their limit, or have an outage that is not waived."""
+        return [
+            impact.name
+            for impact in service_impacts(rows_of(simulated), model, profile)
+            if impact.in_scope and (impact.exceeds_limit or (impact.cell.is_outage and not impact.cell.waived))
+        ]
 
     timeline = simulate(cluster, disruption, exhaustive=True)
     timelines = _variants(timeline, cluster, disruption) if evicts else []
@@ -86,7 +90,7 @@ def predict(
         summary = summarize(disruption, timelines, blockers, services, failing_services)
         gaps += (caveat.text for caveat in disruption.caveats)
         gaps += unknowns.nodes_left_out(request.names, cluster)
-        moves = [move for move in moves if move.ready_s is None]  # every pod moves
+        moves = [move for move in moves if move.ready_s is None]  # all pods move, so list only the stuck ones
         assumptions = [
             *pools.assumptions(disruption.strategies),
             *overload.assumptions(cluster, snapshot),
@@ -127,6 +131,7 @@ def _unreachable_now(rows: Sequence[Row], pods: Sequence[SimulatedPod]) -> Itera
 
 
 def _verdict(is_stuck: bool, services: Sequence[ServiceImpact], gaps: Sequence[str]) -> Verdict:
+    """Return `fail` if something is stuck or a service fails, else `unknown` if anything is unknown, else `pass`."""
     if is_stuck or any(service.cell.fails for service in services):
         return Verdict.FAIL
     if gaps or any(service.cell.effect is Effect.UNKNOWN for service in services):

@@ -48,6 +48,7 @@ def predict_rows(
 
 
 def _only_in(simulated: Scenario, estimate: Estimator, scenario: Scenario) -> Estimate:
+    """Return the estimate for `scenario` if it is the simulated one, and otherwise raise `NotApplicable`."""
     if scenario is not simulated:
         raise NotApplicable("another scenario is simulated")
     return estimate(scenario)
@@ -56,6 +57,11 @@ def _only_in(simulated: Scenario, estimate: Estimator, scenario: Scenario) -> Es
 def _control_plane_estimators(
     model: Model, profile: Profile, scenario: Scenario, nodes: Collection[str]
 ) -> tuple[Estimator, Estimator]:
+    """Return the estimators for the API and for the controllers when `nodes` are disrupted.
+
+    An upgrade that includes control-plane nodes is estimated as in the matrix. Otherwise the result depends on which
+    control-plane components run on the failed nodes.
+    """
     if scenario is Scenario.UPGRADE and any(model.cluster.state.nodes[name].node.control_plane for name in nodes):
         return (
             partial(estimate_api, snapshot=model.snapshot, profile=profile),

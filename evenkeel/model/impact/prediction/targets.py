@@ -81,6 +81,7 @@ def disruption_of(request: Request, nodes: tuple[NodeInfo, ...], cluster: Cluste
 
 
 def _upgrade_of(names: Sequence[str], cluster: Cluster) -> Upgrade:
+    """Return the upgrade of the named node pools. Raise `RequestError` for an unknown pool or an unused setting."""
     strategies = pools.strategies(cluster)
     known = sorted({strategy.pool for strategy in strategies})
     if not known:
@@ -90,10 +91,14 @@ def _upgrade_of(names: Sequence[str], cluster: Cluster) -> Upgrade:
     for name in names:
         if name not in known and name != ALL_POOLS:
             raise RequestError(f"the cluster has no node pool {name!r}; it has {join_truncated(known, 10)}")
-    return Upgrade(tuple(each for each in strategies if each.pool in names or ALL_POOLS in names))
+    return Upgrade(tuple(strategy for strategy in strategies if strategy.pool in names or ALL_POOLS in names))
 
 
 def _named_nodes(names: Sequence[str], nodes: Sequence[NodeInfo], unknown_nodes: Reason | None) -> tuple[NodeInfo, ...]:
+    """Return the nodes with these names, or raise `RequestError` for an unknown name.
+
+    If the Nodes could not be read (`unknown_nodes`), only the nodes on which a visible pod runs are known.
+    """
     known = {node.name for node in nodes if node.pods or not unknown_nodes}  # the others are made up
     for name in names:
         if unknown_nodes and name not in known:

@@ -61,7 +61,7 @@ def unmodelled_workloads(timeline: Timeline, pods: Iterable[SimulatedPod]) -> It
 
 
 def nodes_left_out(upgraded: Collection[str], cluster: Cluster) -> Iterator[str]:
-    """Yield a sentence for each of the upgraded pools with nodes that are not Ready. They may hold up its provider."""
+    """Yield a sentence for each upgraded pool that has nodes which are not Ready, as they may hold up the upgrade."""
     for pool, names in pools.unready_nodes(cluster).items():
         if pool in upgraded or ALL_POOLS in upgraded:
             yield f"node pool {pool} has nodes that are not Ready, and may hold up the upgrade: {join_truncated(names)}"

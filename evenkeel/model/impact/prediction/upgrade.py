@@ -1,4 +1,4 @@
-"""What a prediction adds for an upgrade: how long it takes, how many nodes may go at once, and what to change."""
+"""Summarizes a simulated upgrade: how long it takes, how many nodes can be replaced at once, and what to fix first."""
 
 from __future__ import annotations
 
@@ -22,42 +22,65 @@ def summarize(
     services: Sequence[ServiceImpact],
     failing_services: Callable[[Upgrade], Collection[str]],
 ) -> UpgradeSummary:
-    """Return the summary of an upgrade's variants. `failing_services` simulates another upgrade of the same pools."""
+    """Return the summary of an upgrade, given the `timelines` of its simulated variants.
+
+    `failing_services` simulates an upgrade and returns the names of the services that fail in it. It is called with
+    different numbers of nodes replaced at once, to find the largest number at which no additional service fails.
+    """
 
     @cache
     def failing_at(parallel: int) -> frozenset[str]:
-        strategies = tuple(each.with_parallelism(parallel) for each in upgrade.strategies)
+        """Return the services that fail if each pool replaces `parallel` nodes at once."""
+        strategies = tuple(strategy.with_parallelism(parallel) for strategy in upgrade.strategies)
         return frozenset(failing_services(replace(upgrade, strategies=strategies)))
 
-    finished = [each.finished_s for each in timelines if not each.blocked and not each.nodes_left]
-    largest_pool = max(len(each.nodes) for each in upgrade.strategies)
+    finished = [timeline.finished_s for timeline in timelines if not timeline.blocked and not timeline.nodes_left]
+    largest_pool = max(len(strategy.nodes) for strategy in upgrade.strategies)
+
+    def causes_no_more_failures(parallel: int) -> bool:
+        """Return whether every service that fails at this parallelism also fails with one node at a time."""
+        return failing_at(parallel) <= failing_at(1)
+
     return UpgradeSummary(
         pools=[
-            PoolUpgrade(name=each.pool, replaced_by=each.name, nodes=len(each.nodes), parallel=each.parallel)
-            for each in upgrade.strategies
+            PoolUpgrade(
+                name=strategy.pool, replaced_by=strategy.name, nodes=len(strategy.nodes), parallel=strategy.parallel
+            )
+            for strategy in upgrade.strategies
         ],
         shortest_s=min(finished, default=None),
         longest_s=max(finished, default=None),
-        nodes_left=dict(sorted(pair for each in timelines for pair in each.nodes_left.items())),
-        safe_parallelism=_largest(largest_pool, lambda parallel: failing_at(parallel) <= failing_at(1)),
+        nodes_left=dict(sorted(pair for timeline in timelines for pair in timeline.nodes_left.items())),
+        safe_parallelism=_largest(largest_pool, causes_no_more_failures),
         failing_anyway=len(failing_at(1)),
         change_first=_changes(blockers, services),
     )
 
 
 def _largest(limit: int, is_safe: Callable[[int], bool]) -> int:
-    """Return the largest number up to `limit` that is safe. 1 is, and so is any below one that is."""
+    """Return the largest number from 1 to `limit` for which `is_safe` is true.
+
+    The search assumes that 1 is safe, and that every number below a safe number is safe too. It doubles the candidate
+    until one is unsafe, and then bisects.
+    """
     safe, unsafe = 1, limit + 1
     while unsafe - safe > 1:
         candidate = min(2 * safe, (safe + unsafe) // 2)  # the answer is often small, and each try is a simulation
-        safe, unsafe = (candidate, unsafe) if is_safe(candidate) else (safe, candidate)
+        if is_safe(candidate):
+            safe = candidate
+        else:
+            unsafe = candidate
     return safe
 
 
 def _changes(blockers: Sequence[Blocker], services: Sequence[ServiceImpact]) -> list[Cause]:
-    """Return the causes to remove first: those that block, and then those that the most services fail because of."""
-    failures = [each.cell.causes[0] for each in services if each.exceeds_limit and each.cell.causes]
+    """Return up to `MAX_CHANGES` causes to fix first, each with a remedy.
+
+    The causes that block the upgrade come first. The others are ordered by the number of services that they make fail.
+    """
+    failures = [service.cell.causes[0] for service in services if service.exceeds_limit and service.cell.causes]
     counts = Counter((cause.object, cause.remedy) for cause in failures)
     failures.sort(key=lambda cause: -counts[cause.object, cause.remedy])
     causes = (*(blocker.causes[0] for blocker in blockers), *failures)
-    return list({(cause.object, cause.remedy): cause for cause in causes if cause.remedy}.values())[:MAX_CHANGES]
+    distinct = {(cause.object, cause.remedy): cause for cause in causes if cause.remedy}
+    return list(distinct.values())[:MAX_CHANGES]
