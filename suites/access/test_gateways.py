@@ -71,8 +71,8 @@ def test_routes_have_gateway_policies(gateway_policies: GatewayPolicies, profile
     route of Traefik, Tyk and APISIX in scope. An annotation, middleware, plugin or policy of its gateway must provide
     each of the policy's `access.gateway_policies`. For circuit breaking, the mesh's outlier detection for all Services
     behind the route counts too. The configured values are not checked. An Ingress is unknown unless its class or
-    annotations show that its controller is ingress-nginx, Traefik, Kong or HAProxy. So is a route whose policies are
-    configured outside Kubernetes objects.
+    annotations show that its controller is ingress-nginx, Traefik, Kong or HAProxy. A route whose policies are
+    configured outside Kubernetes objects is unknown too.
     """
     for route, path, provided in gateway_policies.all():
         if provided is None:

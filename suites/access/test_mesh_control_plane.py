@@ -30,9 +30,9 @@ def test_istiod_is_redundant(mesh: Mesh, snapshot: Snapshot, profile: Profile, e
     for workload in istiods:
         redundancy.check_replicas(workload, profile, expect)
         redundancy.check_disruption_budget(workload, expect)
-    installed = (
-        [] if istiods else [component for component in installed_components(snapshot) if component.name == "istiod"]
-    )
+    installed: list[IstioComponent] = []
+    if not istiods:
+        installed = [component for component in installed_components(snapshot) if component.name == "istiod"]
     for component in installed:
         _check_component(component, profile, expect)
     if not istiods and not installed and snapshot.live and mesh.is_in_use:
@@ -67,6 +67,7 @@ def test_mesh_gateways_are_redundant(mesh: Mesh, snapshot: Snapshot, profile: Pr
 
 
 def _check_component(component: IstioComponent, profile: Profile, expect: Expect) -> None:
+    """Check that Istio's installation settings give the component enough replicas and a disruption budget."""
     if component.replicas is None:
         expect.uncertain(component.subject, f"{component.path} is not a number")
         return
@@ -141,7 +142,7 @@ def _sidecar_problem(pod: Pod, names: list[str]) -> tuple[str, str]:
     if index != 0 or hooks is None or hooks.post_start is None:
         return "the application may start before its sidecar", f"{path}.postStart"
     waits_for_connections = any(
-        v.name == "EXIT_ON_ZERO_ACTIVE_CONNECTIONS" and v.value == "true" for v in proxy.env or ()
+        variable.name == "EXIT_ON_ZERO_ACTIVE_CONNECTIONS" and variable.value == "true" for variable in proxy.env or ()
     )
     if hooks.pre_stop is None and not waits_for_connections:
         return "the sidecar may stop while the application is still serving", f"{path}.preStop"

@@ -28,10 +28,10 @@ _PRINCIPAL = re.compile(r"^([^/]+)/ns/([^/]+)/sa/([^/]+)$")
 )
 def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """A PeerAuthentication without a selector in the policy's `mesh.root_namespace` must have mode STRICT. If the
-    policy's `mesh.mtls` is namespace, each namespace with meshed workloads must have one instead. Otherwise a policy
-    for a single namespace is a finding if the root namespace has none. PERMISSIVE or DISABLE for a namespace, a
-    workload or a port is always a finding. The result is unknown for manifests that contain neither the root namespace
-    nor any STRICT PeerAuthentication.
+    policy's `mesh.mtls` is namespace, each namespace with meshed workloads must have one instead. Without that setting,
+    a STRICT PeerAuthentication for a single namespace is a finding if the root namespace has none. PERMISSIVE or
+    DISABLE for a namespace, a workload or a port is always a finding. The result is unknown for manifests that contain
+    neither the root namespace nor any STRICT PeerAuthentication.
     """
     if not mesh.is_in_use:
         expect.not_applicable("no service mesh was found")
@@ -90,14 +90,16 @@ def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, exp
 )
 def test_principals_exist(mesh: Mesh, workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
     """Each exact principal in the sources of an AuthorizationPolicy in scope must have the form
-    DOMAIN/ns/NAMESPACE/sa/NAME and name an existing ServiceAccount. The account default always exists. In manifests, so
-    does an account that a workload runs as, or that an IstioOperator creates for a gateway. Each exact namespace must
-    exist too. Patterns with * and other trust domains are skipped, and so are namespaces that the manifests don't
-    describe.
+    DOMAIN/ns/NAMESPACE/sa/NAME and name an existing ServiceAccount. The account default always exists. In manifests, an
+    account also counts as existing if a workload runs as it, or if an IstioOperator creates it for a gateway. Each
+    exact namespace must exist too. Patterns with * and other trust domains are skipped, and so are namespaces that the
+    manifests don't describe.
     """
     accounts = {account.key for account in snapshot.list_objects(ServiceAccount)}
     if not snapshot.live:
-        accounts |= {(w.namespace, w.spec.effective_service_account) for w in workloads.in_all_namespaces()}
+        accounts |= {
+            (workload.namespace, workload.spec.effective_service_account) for workload in workloads.in_all_namespaces()
+        }
         for component in installed_components(snapshot):
             accounts.add(
                 (str(component.subject.spec.get("namespace") or "istio-system"), f"{component.name}-service-account")
@@ -125,6 +127,7 @@ def test_principals_exist(mesh: Mesh, workloads: Workloads, snapshot: Snapshot, 
 def _check_principal(
     policy: AuthorizationPolicy, path: str, principal: str, accounts: set[tuple[str, str]], mesh: Mesh, expect: Expect
 ) -> None:
+    """Check that the principal is well formed and names one of `accounts`, which holds (namespace, name) pairs."""
     match = _PRINCIPAL.match(principal)
     if match is None:
         message = f"{principal} does not have the form DOMAIN/ns/NAMESPACE/sa/NAME"

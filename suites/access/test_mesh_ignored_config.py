@@ -56,11 +56,12 @@ def _creation_time(rule: Object) -> str:
 
 
 def _check_destination_rules(host: str, rules: list[DestinationRule], expect: Expect) -> None:
+    """Check that no rule repeats the trafficPolicy or a subset of an older one. `rules` has the oldest first."""
     policy_owner = ""
     earlier_names = set[str]()
     for rule in rules:
         spec = rule.typed_spec
-        subset_names = {s.name for s in rule.typed_spec.subsets or ()}
+        subset_names = {subset.name for subset in rule.typed_spec.subsets or ()}
         message = f"{policy_owner} already has a trafficPolicy for {host}: this one is ignored"
         conflicts = policy_owner and spec.traffic_policy is not None
         expect(rule, not conflicts, message, path="spec.trafficPolicy", value=spec.host)
@@ -73,16 +74,19 @@ def _check_destination_rules(host: str, rules: list[DestinationRule], expect: Ex
 
 
 def _check_virtual_services(mesh: Mesh, expect: Expect) -> None:
+    """Check that no VirtualService conflicts with an older one for the same host and gateway."""
     first_by_host: dict[tuple[str, str, str], VirtualService] = {}
     for virtual_service in sorted(mesh.list_objects(VirtualService), key=_creation_time):
         spec = virtual_service.typed_spec
         expect(virtual_service, True)
         private_namespace = virtual_service.namespace if spec.export_to == ["."] else ""
-        has_catch_all = any(not http.match for http in spec.http or ())
+        has_catch_all = any(not http.match for http in spec.http or ())  # a route for all requests
         for gateway in spec.gateways or [MESH_GATEWAY]:
             is_mesh = gateway == MESH_GATEWAY
             qualified_gateway = gateway if is_mesh or "/" in gateway else f"{virtual_service.namespace}/{gateway}"
-            for host in spec.hosts or () if is_mesh or has_catch_all else ():
+            if not is_mesh and not has_catch_all:
+                continue  # Istio merges the routes for a gateway, so only catch-all routes conflict
+            for host in spec.hosts or ():
                 other = first_by_host.setdefault(
                     (qualified_host(host, virtual_service.namespace), qualified_gateway, private_namespace),
                     virtual_service,
@@ -138,8 +142,8 @@ def test_no_deprecated_or_unknown_istio_fields(view: View, snapshot: Snapshot, e
     """VirtualServices, DestinationRules, ServiceEntries, PeerAuthentications and AuthorizationPolicies in scope must
     not use a field or value that has been replaced, such as consecutiveErrors, mirrorPercent or LEAST_CONN. Manifests
     must also not use a field that Istio's API doesn't have (a cluster has already dropped those), or a kind that
-    Istio's API groups don't have, such as MeshConfig. Such a kind and a misspelt field always count, because
-    what they configure has no effect. Any other unknown field may be newer than Evenkeel.
+    Istio's API groups don't have, such as MeshConfig. An unknown kind or a misspelt field is never only advice, because
+    the configuration has no effect. Any other unknown field is advice, because it may be newer than Evenkeel.
     """
     for kind in CHECKED_KINDS:
         for resource in view.list_objects(kind):
@@ -152,9 +156,9 @@ def test_no_deprecated_or_unknown_istio_fields(view: View, snapshot: Snapshot, e
                     path=path,
                     value=value,
                 )
-            for path, is_misspelt in (
-                _unknown_fields(resource.spec, kind.spec_type, "spec") if not snapshot.live else ()
-            ):
+            if snapshot.live:
+                continue  # the API server has already dropped unknown fields
+            for path, is_misspelt in _unknown_fields(resource.spec, kind.spec_type, "spec"):
                 expect(resource, False, "sets a field that Istio does not define", path=path, broken=is_misspelt)
     for other in snapshot.other_objects:
         group = other.api_version.rpartition("/")[0]
@@ -181,9 +185,10 @@ def _deprecated_fields(raw: Any, path: str) -> Iterator[tuple[str, Any, str]]:
 
 
 def _unknown_fields(raw: Any, schema: Any, path: str) -> Iterator[tuple[str, bool]]:
-    """Yield the path of each field that is not in `schema`, and whether it resembles one that is and is not set.
+    """Yield the path of each field that is not in `schema`, and whether it looks misspelt.
 
-    A free-form mapping accepts every field.
+    A field looks misspelt if its name is close to that of a schema field which is not set. A free-form mapping accepts
+    every field.
     """
     if get_origin(schema) in (Union, UnionType):
         schema = next((item for item in get_args(schema) if item is not type(None)), Any)

@@ -65,8 +65,8 @@ def test_outlier_detection(mesh: Mesh, expect: Expect) -> None:
     inherit it (subsets do). It must be able to eject one of n endpoints: 100 / n is at most maxEjectionPercent (10 by
     default), and the remaining share is at least minHealthPercent. Here n counts the Ready endpoints, or the minimum
     replicas in manifests. At two requests per endpoint and second, the number of consecutive errors that ejects an
-    endpoint (5 by default) must be reached within `recovery_budget_s`. Outlier detection whose percentages keep it from
-    ever ejecting an endpoint always counts.
+    endpoint (5 by default) must be reached within `recovery_budget_s`. If the percentages never allow an ejection, the
+    finding is never only advice.
     """
     for service in mesh.routed_services():
         policies = list(mesh.effective_policies(service))
@@ -105,14 +105,21 @@ def _ejection_delay_problem(detection: OutlierDetection, profile: Profile) -> tu
 def _ejection_limit_problem(
     detection: OutlierDetection, mesh: Mesh, service: Service, policy: EffectivePolicy
 ) -> tuple[str, int | None, str]:
-    """Return a field, its value, and why no endpoint can be ejected. The reason is empty if an endpoint can be ejected,
-    if there is only one, or if their number is unknown.
+    """Return a field, its value, and the reason why the percentages never allow an ejection.
+
+    The reason is empty if an endpoint can be ejected, if there is only one endpoint, or if their number is unknown.
     """
     if mesh.snapshot.live:
         count = sum(pod.ready and _in_subset(policy.subset, pod.labels) for pod in mesh.services.pods(service))
     else:
-        workloads = [w for w in mesh.services.workloads(service) if _in_subset(policy.subset, w.pod_labels)]
-        count = sum(w.effective_replicas for w in workloads) if all(w.replicated for w in workloads) else 0
+        workloads = [
+            workload for workload in mesh.services.workloads(service) if _in_subset(policy.subset, workload.pod_labels)
+        ]
+        count = (
+            sum(workload.effective_replicas for workload in workloads)
+            if all(workload.replicated for workload in workloads)
+            else 0
+        )
     configured = detection.max_ejection_percent
     min_health_percent = detection.min_health_percent
     max_percent = DEFAULT_MAX_EJECTION_PERCENT if configured is None else configured

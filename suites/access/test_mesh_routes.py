@@ -44,7 +44,8 @@ def test_hosts_and_subsets_exist(mesh: Mesh, expect: Expect) -> None:
     VirtualService's namespace, any other name as written. The port, if set, must be one of the Service's, and the
     subset must be defined in a DestinationRule for that host. The VirtualService's own hosts inside the mesh must exist
     if they look like Service names, and so must the Gateways and delegates that it names. Namespaces that the manifests
-    don't describe are skipped. A Gateway or delegate is unknown if they have none of its kind in its namespace.
+    don't describe are skipped. A Gateway or delegate is unknown if the manifests have no object of that kind in its
+    namespace.
     """
     for virtual_service in mesh.list_objects(VirtualService):
         _check_hosts_and_gateways(mesh, virtual_service, expect)
@@ -53,6 +54,7 @@ def test_hosts_and_subsets_exist(mesh: Mesh, expect: Expect) -> None:
 
 
 def _destinations(virtual_service: VirtualService) -> Iterator[tuple[str, Destination]]:
+    """Yield the field path and value of each destination and mirror of the VirtualService."""
     for path, destinations in route_destinations(virtual_service):
         for item_path, weighted in with_field_paths(path, destinations):
             yield f"{item_path}.destination", weighted.destination
@@ -66,6 +68,7 @@ def _destinations(virtual_service: VirtualService) -> Iterator[tuple[str, Destin
 def _check_destination(
     mesh: Mesh, virtual_service: VirtualService, path: str, destination: Destination, expect: Expect
 ) -> None:
+    """Check that the destination's host, port and subset exist."""
     snapshot = mesh.snapshot
     declared_host = destination.host
     host = qualified_host(declared_host, virtual_service.namespace)
@@ -106,7 +109,7 @@ def _check_destination(
                 namespaces=[key[0], virtual_service.namespace] if key else (),
             )
     if destination.subset:
-        names = [s.name for rule in mesh.destination_rules(host) for s in rule.typed_spec.subsets or ()]
+        names = [subset.name for rule in mesh.destination_rules(host) for subset in rule.typed_spec.subsets or ()]
         detail = f"its DestinationRule has {', '.join(names)}" if names else "no DestinationRule defines any"
         message = f"{declared_host} has no subset {destination.subset}: {detail}"
         # Istio looks for a rule in the client's namespace, in that of the host, and in the root namespace.
@@ -127,9 +130,9 @@ def _check_hosts_and_gateways(mesh: Mesh, virtual_service: VirtualService, expec
     snapshot = mesh.snapshot
     spec = virtual_service.typed_spec
     own_namespace = virtual_service.namespace
-    for path, host in with_field_paths(
-        "spec.hosts", spec.hosts if MESH_GATEWAY in (spec.gateways or [MESH_GATEWAY]) else ()
-    ):
+    is_for_mesh = MESH_GATEWAY in (spec.gateways or [MESH_GATEWAY])
+    mesh_hosts = spec.hosts if is_for_mesh else None
+    for path, host in with_field_paths("spec.hosts", mesh_hosts):
         key = service_key(qualified_host(host, own_namespace))
         if key is not None and covers_namespace(snapshot, key[0]):
             host_exists = mesh.host_exists(qualified_host(host, own_namespace), own_namespace)
@@ -203,6 +206,7 @@ def test_route_weights_are_valid(mesh: Mesh, routes: Routes, expect: Expect) -> 
 def _check_weights(
     subject: VirtualService | Route, path: str, weights: list[int], is_single_destination: bool, expect: Expect
 ) -> None:
+    """Check that no weight is negative, and that their sum is above 0 unless `is_single_destination` is true."""
     if weights and expect(
         subject, min(weights) >= 0, f"a route has a negative weight in {weights}", path=path, value=weights
     ):

@@ -25,18 +25,18 @@ from evenkeel.model.simulation.builders.model import request_paths
 def test_network_policies_allow_requests(
     services: Services, snapshot: Snapshot, profile: Profile, expect: Expect
 ) -> None:
-    """Each route, load balancer, node port and caller of a Service must be allowed on one of its ports, by the egress
-    rules of the client and the ingress rules of the Service's pods. A Service without known clients must allow some
-    client. Pods that call others must be allowed to reach cluster DNS. Between pods in Istio's ambient mode, the port
-    is 15008. The result is unknown if the rules admit only some clients and the ingress controller is not in the input,
-    if only a shared ConfigMap suggests the call, or if a policy of Cilium or Calico, or an AdminNetworkPolicy, could
-    change it.
+    """Each route, load balancer, node port and caller of a Service must be allowed to reach one of the Service's ports.
+    Both the egress rules of the client and the ingress rules of the Service's pods must allow the connection. A Service
+    without known clients must allow some client. Pods that call others must be allowed to reach cluster DNS. Between
+    pods in Istio's ambient mode, the port is 15008. The result is unknown if the rules admit only some clients and the
+    ingress controller is not in the input, if only a shared ConfigMap suggests the call, or if a policy of Cilium or
+    Calico, or an AdminNetworkPolicy, could change the outcome.
     """
     for policy in services.list_objects(NetworkPolicy):
         expect(policy, True)
     if snapshot.derive(Policies).exist:
         breaks = request_paths(snapshot, profile).breaks_of("ACC-13")
-        report_breaks(expect, (each for each in breaks if profile.in_scope(each.subject.namespace)))
+        report_breaks(expect, (problem for problem in breaks if profile.in_scope(problem.subject.namespace)))
 
 
 @control(
@@ -59,5 +59,5 @@ def test_certificates_are_renewed(services: Services, snapshot: Snapshot, expect
         expect(certificate, True)
         report_breaks(expect, [found] if found else [])
     targets = (request.route for request in snapshot.derive(routed_requests) if request.route)
-    doubts = (each for target in targets for each in check_issued_for_host(snapshot, target))
-    report_breaks(expect, (each for each in doubts if services.profile.in_scope(each.subject.namespace)))
+    doubts = (doubt for target in targets for doubt in check_issued_for_host(snapshot, target))
+    report_breaks(expect, (doubt for doubt in doubts if services.profile.in_scope(doubt.subject.namespace)))

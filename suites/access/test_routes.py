@@ -37,24 +37,27 @@ def test_route_backends_exist(routes: Routes, snapshot: Snapshot, expect: Expect
     backend with weight 0 is advice. The route's Gateway needs a listener for its sectionName, port, kind, namespace and
     hostnames. On a cluster, the Gateway must exist, and the conditions Accepted, ResolvedRefs and Programmed of route,
     listener and Gateway must not be False. Namespaces that the manifests don't describe are not checked, and the report
-    notes them. If they have neither a Service nor a workload in the namespace, the result is unknown, unless the
-    route's directory has that Service in another namespace. Of the routes of Traefik, Contour and APISIX, the Services,
-    ports and Middlewares are checked, and of a VirtualService only the ports. A route must not name a TLS Secret that
-    nothing shows or generates while the Secret of a Certificate for its host is unused. Listeners must not conflict,
-    and need a ReferenceGrant for a certificate in another namespace. Manifests must not have the route's Gateway only
-    in another namespace. ingress-nginx also accepts a targetPort, and needs no backend for a redirect. Its
-    backend-protocol, and that of an AWS load balancer, must agree with the probes on that port. The latter's target
-    type instance needs a node port.
+    notes them. If the manifests have neither a Service nor a workload in the backend's namespace, the result is
+    unknown, unless the route's directory has that Service in another namespace. For the routes of Traefik, Contour and
+    APISIX, the Services, ports and Middlewares are checked. For a VirtualService, only the ports are checked. A route's
+    TLS Secret is a finding if nothing defines or generates it, while a Certificate for the route's host has a Secret
+    that is unused. Listeners must not conflict, and need a ReferenceGrant for a certificate in another namespace. It is
+    a finding if the manifests define the route's Gateway only in another namespace than the route expects. With
+    ingress-nginx, a route may also name the Service's targetPort, and a redirect needs no backend. The backend-protocol
+    annotation of ingress-nginx or of an AWS load balancer must agree with the probes on that port. An AWS load balancer
+    with the target type instance needs a node port.
     """
     in_scope = routes.profile.in_scope
-    for target in (*routes.targets(), *(t for t in product_route_targets(snapshot) if in_scope(t.route.namespace))):
+    targets = list(routes.targets())
+    targets += [target for target in product_route_targets(snapshot) if in_scope(target.route.namespace)]
+    for target in targets:
         _check_backend(target, snapshot, expect)
     of_parents = []
     for route in routes.gateway_api_routes():
         if snapshot.live:
             expect(route, True)
         of_parents += check_parents(snapshot, route)
-    report_breaks(expect, (each for each in of_parents if in_scope(each.subject.namespace)))
+    report_breaks(expect, (problem for problem in of_parents if in_scope(problem.subject.namespace)))
     wrong_secrets = []
     of_controllers: list[Break] = []
     for request in snapshot.derive(routed_requests):
@@ -64,10 +67,12 @@ def test_route_backends_exist(routes: Routes, snapshot: Snapshot, expect: Expect
             if isinstance(other.route, VirtualService):
                 report_breaks(expect, check_backend(snapshot, other, request.service))
     report_breaks(expect, of_controllers)
-    report_breaks(expect, {(each.subject.reference, each.target): each for each in wrong_secrets}.values())
+    distinct_wrong_secrets = {(problem.subject.reference, problem.target): problem for problem in wrong_secrets}
+    report_breaks(expect, distinct_wrong_secrets.values())
 
 
 def _check_backend(target: RouteTarget, snapshot: Snapshot, expect: Expect) -> None:
+    """Check that the Service to which one backend of a route leads exists, and that the route can use it."""
     route = target.route
     service_name = "/".join(target.service)
     namespace, name = target.service

@@ -37,19 +37,22 @@ def test_knative_is_redundant(
             ready = component.observed_status.ready_replicas
             path = "status.readyReplicas"
             expect.at_least(component, ready, profile.min_replicas, "Ready pod(s)", path=path, value=ready)
-    for name in REQUIRED_COMPONENTS if components and snapshot.live else ():
-        expect.present(
-            f"Deployment knative-serving/{name}",
-            name in components,
-            "does not exist",
-            path="metadata.name",
-            kinds=[Deployment],
-        )
+    if components and snapshot.live:
+        for name in REQUIRED_COMPONENTS:
+            expect.present(
+                f"Deployment knative-serving/{name}",
+                name in components,
+                "does not exist",
+                path="metadata.name",
+                kinds=[Deployment],
+            )
     for budget in serverless.budgets():
         eviction = budgets.check_eviction(budget)
         if eviction is not None:
             expect(budget, not eviction.problem, eviction.problem, path=eviction.path, value=eviction.value)
-    for installation in snapshot.list_objects(KnativeServing) if not components else ():
+    if components:
+        return
+    for installation in snapshot.list_objects(KnativeServing):
         path = "spec.high-availability.replicas"
         replicas = get_nested(installation.spec, "high-availability.replicas")
         if isinstance(replicas, int):
@@ -83,7 +86,9 @@ def test_knative_services_are_ready_and_scaled(
     """
     for service in serverless.list_objects(KnativeService):
         if snapshot.live:
-            ready = next((c for c in service.status.conditions or () if c.type == "Ready"), None)
+            ready = next(
+                (condition for condition in service.status.conditions or () if condition.type == "Ready"), None
+            )
             status = ready.status if ready else "absent"
             detail = f": {ready.reason} {ready.message}".rstrip() if ready else ""
             path = "status.conditions[Ready]"

@@ -160,7 +160,7 @@ def test_external_servers_are_behind_a_service(
     for entry in services.list_objects(ServiceEntry):
         spec = entry.typed_spec
         if spec.resolution == "STATIC" and not spec.workload_selector:
-            addresses = sorted({e.address for e in spec.endpoints or ()})
+            addresses = sorted({endpoint.address for endpoint in spec.endpoints or ()})
             expect.at_least(entry, len(addresses), required, unit, path="spec.endpoints", value=addresses)
 
     for workload in workloads.all():
@@ -168,7 +168,7 @@ def test_external_servers_are_behind_a_service(
             for variable in container.env or ():
                 servers = _server_addresses(variable.name, variable.value)
                 if servers is not None:
-                    outside = [a for a in servers if a not in snapshot.derive(_cluster_addresses)]
+                    outside = [address for address in servers if address not in snapshot.derive(_cluster_addresses)]
                     detail = f"container {container.name} connects to {', '.join(outside)} directly"
                     path = f"{container_path}.env[{variable.name}]"
                     expect(workload, not outside, f"{detail}: use a Service's name", path=path, value=outside)
@@ -184,16 +184,18 @@ def _has_managed_endpoints(services: Services, service: Service) -> bool:
 
 
 def _manual_addresses(services: Services, service: Service) -> list[str]:
+    """Return the ready addresses of a Service without a selector. In manifests, its Endpoints object counts too."""
     addresses = set(services.ready_endpoints(service))
     endpoints = None if services.snapshot.live else services.snapshot.get_object(Endpoints, *service.key)
     if endpoints is not None:
-        addresses |= {a.ip for subset in endpoints.subsets or () for a in subset.addresses or ()}
+        addresses |= {address.ip for subset in endpoints.subsets or () for address in subset.addresses or ()}
     return sorted(addresses)
 
 
 def _server_addresses(name: str, value: str) -> list[str] | None:
-    """Return the server IP addresses in an environment variable, or None if the variable names no server. Loopback,
-    unspecified, link-local and multicast addresses are omitted.
+    """Return the server IP addresses in an environment variable, or None if the variable names no server.
+
+    Loopback, unspecified, link-local and multicast addresses are omitted.
     """
     looks_like_address = ":" in value and ("://" in value or _IP_WITH_PORT.search(value))
     if not value or not (looks_like_address or name.upper().endswith(_HOST_VARIABLE_SUFFIXES)):

@@ -36,21 +36,22 @@ def test_selector_and_ports_match_pods(
 ) -> None:
     """For every Service with a selector, except ExternalName, a pod or pod template in its namespace must have all of
     the selector's labels. A named targetPort must be declared, with the same protocol, by at least one container. A
-    numeric one need not be declared, but is unknown if the containers declare only other ports for that protocol. It
-    fails if they are also probed on one of those, to which no Service leads, and no setting has the number. The
-    selector must not also match a Job, a CronJob or another program, whose pods would get requests. In manifests,
-    a selector that matches nothing is unknown in three cases: custom resources may
-    create matching pods; a workload in the namespace may modify pods, as some do to label their leader; or every
-    workload in the namespace has another Service, so that the pods seem to be defined elsewhere. So is a named
-    port that an injected sidecar may declare. A caller must name a port of the Service, or of the pods of a headless
-    one, and must use cluster DNS if it calls the Service by name.
+    numeric targetPort need not be declared, but the result is unknown if the containers declare only other ports for
+    that protocol. Such a targetPort fails if a probe uses one of those other ports, no Service leads to the probed
+    port, and no setting mentions the targetPort's number. The selector must not also match a Job, a CronJob or another
+    program, whose pods would get requests. In manifests, a selector that matches nothing is unknown in three cases:
+    custom resources may create matching pods; a workload in the namespace may modify pods, as some do to label their
+    leader; or every workload in the namespace has another Service, so that the pods seem to be defined elsewhere. A
+    named port that an injected sidecar may declare is unknown too. A caller must use a port of the Service (for a
+    headless Service, a port of its pods), and must use cluster DNS if it calls the Service by name.
     """
     for service in services.with_selector():
         expect(service, True)
         for hop in (endpoints, port, foreign_pods):
             report_breaks(expect, hop.check_service(snapshot, service))
-    addresses = (b for b in request_paths(snapshot, profile).breaks_of("ACC-01") if b.code is CauseCode.WRONG_ADDRESS)
-    report_breaks(expect, (each for each in addresses if profile.in_scope(each.subject.namespace)))
+    breaks = request_paths(snapshot, profile).breaks_of("ACC-01")
+    wrong_addresses = (problem for problem in breaks if problem.code is CauseCode.WRONG_ADDRESS)
+    report_breaks(expect, (problem for problem in wrong_addresses if profile.in_scope(problem.subject.namespace)))
 
 
 @control(
@@ -69,7 +70,7 @@ def test_two_ready_endpoints(services: Services, expect: Expect) -> None:
     """
     for service in services.with_selector():
         workloads = services.workloads(service)
-        scaled_to_zero = workloads and all(w.replicated and w.replicas == 0 for w in workloads)
+        scaled_to_zero = workloads and all(workload.replicated and workload.replicas == 0 for workload in workloads)
         if not scaled_to_zero and not services.selects_single_pod(service):
             addresses = list(services.ready_endpoints(service))
             required = thresholds.MIN_ENDPOINTS
@@ -110,13 +111,18 @@ def test_endpoints_are_the_ready_pods(services: Services, expect: Expect) -> Non
 
 
 def _changed_recently(services: Services, service: Service, pods: list[Pod]) -> bool:
+    """Return whether the Service's EndpointSlices or pods changed within `access.settle_s` before the snapshot."""
     since = services.snapshot.taken - timedelta(seconds=services.profile.access.settle_s)
     times = [
         parse_time(endpoint_slice.annotations.get(LAST_CHANGE_ANNOTATION))
         for endpoint_slice in services.slices(service)
     ]
     for pod in pods:
-        times += [parse_time(c.last_transition_time) for c in pod.status.conditions or () if c.type == "Ready"]
+        times += [
+            parse_time(condition.last_transition_time)
+            for condition in pod.status.conditions or ()
+            if condition.type == "Ready"
+        ]
         deletion_time = parse_time(pod.metadata.deletion_timestamp)  # the end of its grace period
         times.append(deletion_time - timedelta(seconds=pod.spec.grace_seconds) if deletion_time else None)
     return any(time is not None and time >= since for time in times)
@@ -138,17 +144,22 @@ def test_local_traffic_policy_covers_every_node(
     externalTrafficPolicy Local. Every Ready node that accepts ordinary pods must have a ready endpoint. In manifests,
     only a DaemonSet without a node selector guarantees that. Nodes without endpoints are accepted behind a LoadBalancer
     with a health check node port, and behind a load balancer that checks the nodes' health
-    (`access.node_ports_health_checked` in the policy). ACC-02 reports Services without any endpoint. An internal
-    policy in front of anything but a DaemonSet always counts, because clients on the other nodes fail now.
+    (`access.node_ports_health_checked` in the policy). ACC-02 reports Services without any endpoint. With
+    internalTrafficPolicy Local on a workload that is not a DaemonSet, the finding is never only advice, because clients
+    on the other nodes already fail.
     """
     for service in services.with_selector():
         for path, is_health_checked in _local_policies(service, profile):
-            broken = path == INTERNAL_POLICY and any(w.kind != "DaemonSet" for w in services.workloads(service))
+            broken = path == INTERNAL_POLICY and any(
+                workload.kind != "DaemonSet" for workload in services.workloads(service)
+            )
             if is_health_checked:
                 expect(service, True)
             elif not snapshot.live:
                 if workloads := services.workloads(service):
-                    not_on_every_node = [w.reference for w in workloads if not _runs_on_every_node(w.object)]
+                    not_on_every_node = [
+                        workload.reference for workload in workloads if not _runs_on_every_node(workload.object)
+                    ]
                     message = (
                         "its traffic policy is Local, "
                         f"so nodes without a pod of {', '.join(not_on_every_node)} drop the Service's traffic"
@@ -199,8 +210,9 @@ def _runs_on_every_node(resource: object) -> bool:
 def test_headless_services(workloads: Workloads, services: Services, snapshot: Snapshot, expect: Expect) -> None:
     """The Service that a running StatefulSet names in serviceName must exist in its namespace, have clusterIP None and
     select the StatefulSet's pods. A Service with publishNotReadyAddresses must be headless or select one member by
-    name, and may select only StatefulSets. In manifests, a missing Service is unknown if an operator may create it.
-    A Service that is missing or selects other pods always counts, and so does a cluster IP that ignores readiness.
+    name, and may select only StatefulSets. In manifests, a missing Service is unknown if an operator may create it. A
+    finding is never only advice if the Service is missing, selects other pods, or has both a cluster IP and
+    publishNotReadyAddresses.
     """
     path = "spec.serviceName"
     for workload in workloads.replicated_nonzero():
@@ -234,7 +246,8 @@ def test_headless_services(workloads: Workloads, services: Services, snapshot: S
             message = "sends clients to pods that are not Ready: it has a cluster IP and publishNotReadyAddresses"
             is_for_members = service.headless or services.selects_single_pod(service)
             if expect(service, is_for_members, message, path=path, value=True, broken=True):
-                others = [w.reference for w in services.workloads(service) if not isinstance(w.object, StatefulSet)]
+                backends = services.workloads(service)
+                others = [backend.reference for backend in backends if not isinstance(backend.object, StatefulSet)]
                 message = (
                     f"publishes pods of {', '.join(others)} before they are Ready; only a StatefulSet's members need "
                     "that"

@@ -32,10 +32,10 @@ def test_autoscaler_configuration_is_valid(autoscalers: Autoscalers, profile: Pr
     least the policy's `min_replicas`, unless KEDA may scale to zero, and the maximum must be above the minimum. The
     target must not set spec.replicas in its manifest or in its last-applied configuration. Utilization is measured
     against requests, so every measured container and sidecar needs one. A target of a kind that is not read is unknown,
-    unless a live cluster reports AbleToScale. So is, in manifests, one that an operator or the cluster may create.
-    Scaling up must not be disabled, the CPU limit must let the pods exceed the target, and the namespace's quotas must
-    admit the maximum. An autoscaler that can't work always counts. So does a spec.replicas below the minimum, because
-    every release then removes pods that are needed.
+    unless a live cluster reports AbleToScale. In manifests, a missing target is also unknown if an operator or the
+    cluster may create it. Scaling up must not be disabled, the CPU limit must let the pods exceed the target, and the
+    namespace's quotas must admit the maximum. A finding is never only advice if the autoscaler can't work, or if
+    spec.replicas is below the minimum, so that every release removes pods that are needed.
     """
     scalers = autoscalers.user_defined()
     count_by_target = Counter((scaler.namespace, scaler.target.kind, scaler.target.name) for scaler in scalers)
@@ -81,6 +81,7 @@ def _may_be_created_elsewhere(scaler: Autoscaler, autoscalers: Autoscalers) -> b
 
 
 def _check_replica_bounds(scaler: Autoscaler, profile: Profile, expect: Expect) -> None:
+    """Check that the minimum is at least `min_replicas` (unless KEDA scales to zero), and the maximum is above it."""
     is_keda = isinstance(scaler, ScaledObject)
     minimum = scaler.min_replicas
     maximum = scaler.max_replicas
@@ -98,6 +99,7 @@ def _check_replica_bounds(scaler: Autoscaler, profile: Profile, expect: Expect) 
 
 
 def _check_room_to_scale(scaler: Autoscaler, workload: Workload, expect: Expect) -> None:
+    """Check that neither the configuration nor a ResourceQuota keeps the autoscaler from scaling up."""
     if isinstance(scaler, HorizontalPodAutoscaler):
         obstacle = configuration_obstacle(scaler, workload.pods[0].spec if workload.pods else workload.spec)
         expect(scaler, not obstacle, obstacle, path="spec", broken=True)

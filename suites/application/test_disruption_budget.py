@@ -94,7 +94,10 @@ def test_pdb_keeps_at_least_one_pod(budgets: Budgets, expect: Expect) -> None:
 
 
 def _quorum(workloads: Sequence[Workload]) -> int:
-    """Return how many pods a budget must keep. To keep all of them would block every drain."""
+    """Return how many pods a budget must keep: the quorum if it selects one workload that has one, and otherwise 1.
+
+    A quorum that needs all members is ignored, because a budget that kept them all would block every drain.
+    """
     election = find_election(workloads[0]) if len(workloads) == 1 else None
     return election.quorum if election is not None and election.quorum < election.members else 1
 
@@ -114,16 +117,17 @@ def test_pdbs_select_pods_and_do_not_overlap(
     """Selectors are compared with the labels of pod templates, of a live StatefulSet's pods, and of live pods without a
     known owner. At most one budget may select each of them, and every budget must select at least one pod or template,
     even if that is scaled to zero. In manifests, a budget that selects nothing is unknown if custom resources or the
-    cluster itself (`scope.system`) may create matching pods. It is advice if an operator owns the budget, because it
-    may create the pods later.
+    cluster itself (`scope.system`) may create matching pods. The finding is only advice if an operator owns the budget,
+    because the operator may create the pods later.
     """
     for budget in budgets.list_objects(PodDisruptionBudget):
         if budgets.selects_any_pod(budget):
             expect(budget, True)
             continue
-        has_selector = budget.spec.selector is not None  # then the finding is advice, so a doubt excuses nothing
+        has_selector = budget.spec.selector is not None  # without one, it can't select the cluster's own pods either
         is_system_namespace = has_selector and not snapshot.live and profile.scope.is_system(budget.namespace)
-        if owner := "the cluster itself" if is_system_namespace else possible_owner(snapshot, budget.namespace):
+        owner = "the cluster itself" if is_system_namespace else possible_owner(snapshot, budget.namespace)
+        if owner:
             expect.uncertain(budget, f"selects no pod in these manifests, but {owner} may create such pods")
             continue
         value = msgspec.to_builtins(budget.spec.selector)

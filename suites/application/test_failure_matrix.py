@@ -32,7 +32,7 @@ def test_cells_are_within_their_limits(matrix_audit: MatrixAudit, expect: Expect
     failure matrix may be down now, and no cell may exceed its limit. That includes possible and partial outages,
     blocked drains and rollouts, and the rows API, Controllers and DNS. Each root cause is one finding, however many
     services it affects. A cause is skipped if another control or a fault already fails for it, or if it is waived for
-    one of the controls that check for it. The control is unknown if a cell is.
+    one of the controls that check for it. The result is unknown if any cell is unknown.
     """
     matrix = matrix_audit.matrix
     if gaps := sum(row.gap for row in matrix.rows):
@@ -46,9 +46,13 @@ def test_cells_are_within_their_limits(matrix_audit: MatrixAudit, expect: Expect
     reported = set()
     for violation in sorted(matrix_audit.violations, key=_certain_outages, reverse=True):
         verdict = matrix_audit.other_verdict(violation)
+        # `verdict` comes from another control or a fault that covers the same cause. If it is None, report the cause.
         if verdict is None and (starvation := matrix_audit.starvation(violation)):
             expect.uncertain(violation.cause.object, f"{starvation}; {_describe(violation)}")
-        elif verdict is None and (change := (_change(violation.cause), violation.debt is None)) not in reported:
+        elif verdict is None:
+            change = (_change(violation.cause), violation.debt is None)
+            if change in reported:
+                continue
             reported.add(change)
             subject = matrix_audit.subject(violation.cause.object)
             if violation.debt is None:
@@ -61,16 +65,20 @@ def test_cells_are_within_their_limits(matrix_audit: MatrixAudit, expect: Expect
 
 
 def _change(cause: Cause) -> tuple[str, str]:
-    """Return the object and what must change about it. All that follows from having one pod is one finding."""
+    """Return the cause's object and the change that it needs. Causes with the same result are reported once.
+
+    All causes that come from having a single pod need the same change: more replicas.
+    """
     return cause.object, "replicas" if "APP-01" in cause.controls else cause.remedy or cause.what
 
 
 def _certain_outages(violation: Violation) -> int:
+    """Return how many of the violation's effects are certain outages, including services that are down now."""
     return sum(cell is None or (cell.is_outage and not cell.possible) for _, cell in violation.cells)
 
 
 def _describe(violation: Violation) -> str:
-    """Return the cause, its most direct effect, the number of further ones, and the remedy."""
+    """Return the finding's message: the cause, its most direct effect, the number of other cells, and the remedy."""
     cause = violation.cause
     cells = [(row, cell) for row, cell in violation.cells if cell is not None]
     remedy = f". {cause.remedy}" if cause.remedy else ""
@@ -83,14 +91,17 @@ def _describe(violation: Violation) -> str:
 
 
 def _report_unknown_cells(matrix: Matrix, expect: Expect) -> None:
+    """Report each reason for unknown cells once, up to `MAX_UNKNOWN_REASONS`, on the first service that has it."""
     services_by_reason: dict[Reason, dict[str, None]] = defaultdict(dict)
     for row in matrix.rows:
         for cell in row.cells:
             if cell.effect is Effect.UNKNOWN and not row.gap:
                 services_by_reason[Reason(cell.reason_code, cell.reason)][row.name] = None
-    # Reports collapse a control that lacks only cluster-wide access, which must not hide other reasons.
+    # Reports collapse a control that is unknown for lack of cluster-wide access. That would hide the other reasons, so
+    # this reason is reported only if there is no other.
     reasons = [reason for reason in services_by_reason if reason.code is not ReasonCode.NEEDS_CLUSTER]
-    for reason in (reasons or [*services_by_reason])[:MAX_UNKNOWN_REASONS]:
+    reasons = reasons or list(services_by_reason)
+    for reason in reasons[:MAX_UNKNOWN_REASONS]:
         first, *others = services_by_reason[reason]
         expect.uncertain(
             first, f"as for {count(len(others), 'other service')}, {reason}" if others else reason.text, reason.code

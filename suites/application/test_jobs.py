@@ -23,8 +23,8 @@ def test_jobs_have_deadline_and_retries(workloads: Workloads, expect: Expect) ->
     """This control checks CronJobs and Jobs without an owner, unless they are suspended or finished. They must set
     activeDeadlineSeconds. Their backoffLimit (6 by default) must be between 1 and 10; 0 is accepted with a
     podFailurePolicy or a backoffLimitPerIndex. A CronJob's concurrencyPolicy must not be Allow. Its
-    startingDeadlineSeconds, if set, must be at least 10 s, because the CronJob controller checks only that often; a
-    shorter one always counts.
+    startingDeadlineSeconds, if set, must be at least 10 s, because the CronJob controller checks only that often. A
+    shorter deadline is never only advice.
     """
     max_retries = thresholds.MAX_BACKOFF_LIMIT
     for workload in workloads.all():

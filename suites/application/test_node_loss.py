@@ -30,22 +30,22 @@ def test_node_failure_tolerations_are_short(
     """For every running Deployment, StatefulSet and ReplicaSet, the tolerationSeconds for the not-ready and unreachable
     taints must be at most the policy's `application.max_toleration_s`, which defaults to its `recovery_budget_s`. On a
     cluster the pods are read, because they have the tolerations that admission added. In manifests an absent toleration
-    means the default of 300 s. A toleration without tolerationSeconds never expires. That always counts, except for a
-    StatefulSet, whose pods wait for their node anyway. The workloads that have no toleration of their own are one
-    finding about the cluster's default. SYS-30 checks the preceding time, until the node failure is detected.
+    means the default of 300 s. A toleration without tolerationSeconds never expires. Such a toleration is never only
+    advice, except on a StatefulSet, whose pods wait for their node anyway. Workloads without a toleration of their own
+    share one finding about the cluster's default. SYS-30 checks how long it takes to detect the node failure in the
+    first place.
     """
     limit_s = profile.application.max_toleration_s
     limit_s = profile.recovery_budget_s if limit_s is None else limit_s
-    by_default: dict[str, float] = {}  # seconds, by workload
+    by_default: dict[str, float] = {}  # the delay in seconds of each workload that uses the cluster's default
     for workload in workloads.replicated_nonzero():
         specs = [pod.spec for pod in workload.pods] if snapshot.live else [workload.spec]
         if not specs:
             expect.uncertain(workload, "it has no pods, so the tolerations that admission adds can't be checked")
             continue
         spec_path = "pods.spec" if snapshot.live else workload.spec_path
-        distinct_tolerations = [
-            tolerations for tolerations, _ in groupby(spec.tolerations for spec in specs)
-        ]  # replicas mostly have the same
+        # Replicas mostly have the same tolerations, so equal neighbors are evaluated only once.
+        distinct_tolerations = [tolerations for tolerations, _ in groupby(spec.tolerations for spec in specs)]
         for taint in NODE_FAILURE_TAINTS:
             seconds = max(
                 eviction_delay_s(tolerations, taint, admitted=snapshot.live) for tolerations in distinct_tolerations
@@ -112,6 +112,7 @@ def test_critical_workloads_have_higher_priority(
 
 
 def _critical_workloads(workloads: Workloads, services: Services, routes: Routes) -> Iterator[Workload]:
+    """Yield the workloads that the policy lists as critical or, if it lists none, those exposed outside the cluster."""
     if globs := workloads.profile.application.critical:
         yield from (
             workload for workload in workloads.long_running() if matches_any_glob("/".join(workload.key), globs)

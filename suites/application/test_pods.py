@@ -38,7 +38,12 @@ def test_desired_replicas_are_ready(workloads: Workloads, expect: Expect) -> Non
             _check_observed_generation(workload, status, expect)
             ready = status.ready_replicas
             conditions = status.conditions or ()
-            failing = (c for c in conditions if c.status == ("True" if c.type == "ReplicaFailure" else "False"))
+            # ReplicaFailure reports a problem when it is True, and the other conditions when they are False.
+            failing = (
+                condition
+                for condition in conditions
+                if condition.status == ("True" if condition.type == "ReplicaFailure" else "False")
+            )
             details = "; ".join(condition.message for condition in failing if condition.message)
             message = f"{ready} of {desired} replicas are Ready{': ' + details if details else ''}"
             expect(workload, ready >= desired, message, path="status.readyReplicas", value=ready)
@@ -167,7 +172,8 @@ def _crash_findings(
             if terminated.reason == "OOMKilled":
                 message = f"{name} was killed for using too much memory (OOMKilled)"
                 yield message, f"{field}.terminated.reason", terminated.reason
-    days = max(1, -(-(snapshot.age_s(pod.metadata.creation_timestamp) or 0) // 86_400))
+    pod_age_s = snapshot.age_s(pod.metadata.creation_timestamp) or 0
+    days = max(1, -(-pod_age_s // 86_400))  # rounded up
     if recent and restarts > limits.max_restarts_per_day * days:
         detail = f"{name} was restarted {restarts} times in {days:g} day(s)"
         yield f"{detail}, wanted {limits.max_restarts_per_day:g} a day at most", "restartCount", restarts

@@ -27,13 +27,15 @@ from evenkeel.model.software.probe_checks import stray_probes
 def test_serving_containers_have_readiness_probe(workloads: Workloads, expect: Expect) -> None:
     """Every container or sidecar that a Service port targets must have a readinessProbe. If no container declares that
     port, at least one container of the pod must have the probe. If no Service selects the pods, the containers that
-    declare a port are checked. Jobs are skipped, and DaemonSets are checked only if a Service selects their pods. It is
-    advice without a Service, and for a single pod that an update stops first: no other pod could get the requests
-    instead. It is also advice for a sidecar beside a container that has the probe, and counts once per workload.
+    declare a port are checked. Jobs are skipped, and DaemonSets are checked only if a Service selects their pods. A
+    missing probe is only advice if there is no Service, or if the workload has a single pod that an update stops first,
+    because no other pod could get the requests instead. It is also only advice on a sidecar if the first container has
+    the probe. At most one container of a workload fails the control.
     """
     for workload in workloads.all():
         if workload.kind not in ("Job", "CronJob") and not workload.scaled_to_zero:
             main = next(iter(workload.spec.containers or ()), None)
+            # A missing probe is only advice if the first container has one, or after the first serving container.
             is_covered = main is not None and main.readiness_probe is not None
             for container_path, container in serving_containers(workload):
                 message = f"container {container.name} serves without a readiness probe"
@@ -44,6 +46,7 @@ def test_serving_containers_have_readiness_probe(workloads: Workloads, expect: E
 
 
 def _never_has_second_pod(workload: Workload) -> bool:
+    """Return whether the workload has one pod, has no autoscaler, and stops that pod first in an update."""
     try:
         bounds = rollout_bounds(workload)
     except InvalidValueError:
@@ -64,9 +67,10 @@ def test_serving_containers_have_liveness_probe(workloads: Workloads, expect: Ex
     """Every container that APP-04 checks must have a livenessProbe. If it makes the same check as the readinessProbe
     (the same handler, with port names resolved), its period x failureThreshold + timeout must be longer, so that an
     overloaded container stops receiving traffic before it is restarted. Controllers, whose service account may watch
-    objects and modify some, are exempt from this comparison, because their work does not arrive as requests. A
-    missing probe is advice, because many programs exit when they fail. So is a shared check, unless several
-    replicas would be restarted together because its path names readiness, which usually includes their dependencies.
+    objects and modify some, are exempt from this comparison, because their work does not arrive as requests. A missing
+    probe is advice, because many programs exit when they fail. A shared check that fails too soon is advice too, unless
+    the workload has several replicas and the probe's path names readiness. Such an endpoint usually checks
+    dependencies, so all replicas would be restarted together.
     """
     for workload in workloads.long_running():
         for container_path, container in serving_containers(workload):
@@ -107,9 +111,10 @@ def test_serving_containers_have_liveness_probe(workloads: Workloads, expect: Ex
 def test_liveness_probe_allows_slow_start(workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """The earliest time at which a probe can kill a container is initialDelay + period x (failureThreshold - 1), taken
     from the startup probe if there is one. For every container with a liveness probe, this time must be at least the
-    policy's `application.start_allowance_s`, and at least the readiness probe's initialDelaySeconds. It is advice
-    unless that delay or a JVM shows that the container starts slowly. A data store with a persistent volume, whose
-    probe fails until it has replayed its log, must get 120 s; less than 300 s is advice.
+    policy's `application.start_allowance_s`, and at least the readiness probe's initialDelaySeconds. A shorter time is
+    only advice, unless that delay or a JVM shows that the container starts slowly. A data store with a persistent
+    volume must get at least 120 s if its probe fails until it has replayed its log. Between 120 s and 300 s, the
+    finding is advice.
     """
     for workload in workloads.long_running():
         for container_path, container in workload.containers:
@@ -130,7 +135,9 @@ def test_liveness_probe_allows_slow_start(workloads: Workloads, profile: Profile
                 is_enough = earliest_kill_s >= required_s
                 risk = liveness_risks.recovery_risk(workload, container, earliest_kill_s)
                 if risk is not None and (is_enough or minor):
-                    is_enough, message, minor = False, f"container {container.name} {risk.description}", not risk.proven
+                    is_enough = False
+                    message = f"container {container.name} {risk.description}"
+                    minor = not risk.proven
                 expect(workload, is_enough, message, path=path, value=earliest_kill_s, minor=minor)
 
 
@@ -146,11 +153,12 @@ def test_liveness_probe_allows_slow_start(workloads: Workloads, profile: Profile
     source="Kubernetes: Liveness, Readiness, and Startup Probes",
 )
 def test_liveness_probe_checks_only_its_process(workloads: Workloads, expect: Expect) -> None:
-    """A liveness probe must not ask another host or Service, or make a check that is known to need a quorum. In a
-    container with the address of a data store, it must not ask an endpoint for readiness or one that includes
-    dependencies, such as /actuator/health. To share the readiness check there is advice, and counts if the startup
-    probe asks another endpoint. To fetch / there with a timeout of 1 s is advice. One response that is less than 5 s
-    late must not cause a restart. Other short tolerances, and a timeout below that of the readiness probe, are advice.
+    """A liveness probe must not call another host or Service, or make a check that is known to need a quorum. If the
+    container is configured with the address of a data store, the probe must not call a readiness endpoint, or an
+    endpoint that includes dependencies, such as /actuator/health. In such a container, using the same check as the
+    readiness probe is advice, but fails the control if the startup probe calls another endpoint. Fetching / with a
+    timeout of 1 s is advice in such a container too. A single response that is less than 5 s late must not cause a
+    restart. Other short tolerances, and a timeout below that of the readiness probe, are advice.
     """
     for workload in workloads.long_running():
         for container_path, container in workload.containers:
@@ -237,5 +245,6 @@ def _is_valid_probe_port(port: int | str, container: Container, spec: PodSpec) -
     if isinstance(port, str) and not port.isdecimal():
         return any(declared.name == port and declared.protocol == "TCP" for declared in container.ports or ())
     number = int(port)
-    protocols = {p.protocol for c in spec.running_containers for p in c.ports or () if p.container_port == number}
+    pod_ports = [declared for pod_container in spec.running_containers for declared in pod_container.ports or ()]
+    protocols = {declared.protocol for declared in pod_ports if declared.container_port == number}
     return 0 < number < 65536 and (not protocols or "TCP" in protocols)

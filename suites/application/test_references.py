@@ -43,9 +43,10 @@ def test_images_are_pinned(workloads: Workloads, expect: Expect) -> None:
     """Every image must have a digest, or a tag that is not known to be mutable (latest, stable, main, master, develop,
     dev, edge, nightly, canary, current, lts). A missing tag means latest. This applies to all containers, including
     init containers, of workloads, Jobs, bare pods and, in manifests, Knative Services. An image that a build tool
-    (ko://…) or Istio's injector (auto) replaces is unknown. So is, in manifests, a plain name without a tag that is no
-    well-known image, which Skaffold or Kustomize fills in. The report notes how many images have a digest. Only the
-    first container of a workload counts; sidecars, init containers, Jobs and bare pods get advice.
+    (ko://…) or Istio's injector (auto) replaces is unknown. In manifests, a plain name without a tag is unknown too
+    unless it is a well-known image, because Skaffold or Kustomize may fill it in. The report notes how many images have
+    a digest. Only the first container of a workload can fail the control. Sidecars, init containers, Jobs and bare pods
+    get advice.
     """
     total = 0
     with_digest = 0
@@ -57,7 +58,8 @@ def test_images_are_pinned(workloads: Workloads, expect: Expect) -> None:
             has_unknown_tag = is_placeholder(reference.rpartition("/")[2]) or (
                 not workloads.snapshot.live and _is_build_artifact(reference)
             )
-            if "://" in reference or reference == ISTIO_AUTO_IMAGE or has_unknown_tag:  # a real one has no scheme
+            # A real image reference has no scheme, such as ko://.
+            if "://" in reference or reference == ISTIO_AUTO_IMAGE or has_unknown_tag:
                 expect.uncertain(
                     subject, f"image {reference} is a placeholder that is replaced later: audit the final manifests"
                 )
@@ -88,8 +90,9 @@ def _pod_specs(workloads: Workloads) -> Iterator[tuple[Workload | Object, str, P
     for pod in workloads.list_objects(Pod):
         if pod.controller is None and not pod.static and not pod.finished and not is_hook(pod):
             yield pod, "spec", pod.spec
-    for service in workloads.list_objects(KnativeService) if not workloads.snapshot.live else ():
-        yield service, "spec.template.spec", service.spec.template.spec
+    if not workloads.snapshot.live:
+        for service in workloads.list_objects(KnativeService):
+            yield service, "spec.template.spec", service.spec.template.spec
 
 
 GENERATED_CONFIG_MAPS = frozenset({"kube-root-ca.crt"})
@@ -151,6 +154,10 @@ def _check_addresses(
     address_index: addresses.AddressIndex | None,
     expect: Expect,
 ) -> None:
+    """Report each of the `literals` that is the address of a pod or node.
+
+    For manifests there is no `address_index`, and every private address is reported.
+    """
     for text in literals:
         address = addresses.parse_address(text)
         if address is not None and address_index is not None and (owner := address_index.owner(address)):

@@ -35,9 +35,9 @@ def test_pods_come_back_without_help(workloads: Workloads, expect: Expect) -> No
     configuration is not visible. If a product's readiness or startup probe is known to need its peers, its StatefulSet
     must have podManagementPolicy Parallel, and the headless Service through which they find each other must have
     publishNotReadyAddresses. No init container may wait for its own workload. No init container, command, or readiness
-    or startup probe may wait for a Service whose pods wait for it in turn. Workloads that an operator owns are checked
-    only for the last. It is advice to set fsGroupChangePolicy to OnRootMismatch in a pod with an fsGroup and a
-    ReadWriteOnce claim of 100 GiB or more.
+    or startup probe may wait for a Service whose pods wait for it in turn. For workloads that an operator owns, only
+    such circular waits are checked. A pod with an fsGroup and a ReadWriteOnce claim of 100 GiB or more gets the advice
+    to set fsGroupChangePolicy to OnRootMismatch.
     """
     for workload in workloads.replicated_nonzero():
         expect(workload, True)
@@ -60,11 +60,18 @@ def test_pods_come_back_without_help(workloads: Workloads, expect: Expect) -> No
 
 
 def _large_claim_with_owner_change(workload: Workload) -> str:
-    """By default, the kubelet applies fsGroup only to ReadWriteOnce volumes. Source: the API reference of CSIDriver."""
+    """Return the name of a large claim whose files get the pod's fsGroup on every mount, or an empty string.
+
+    By default, the kubelet applies fsGroup only to ReadWriteOnce volumes. Workloads that an operator owns are skipped.
+
+    Source: the API reference of CSIDriver.
+    """
     context = workload.spec.security_context
     if context is None or context.fs_group is None or context.fs_group_change_policy == "OnRootMismatch":
         return ""
-    for claim in mounts.claims(workload) if workload.object.controller is None else ():
+    if workload.object.controller is not None:
+        return ""
+    for claim in mounts.claims(workload):
         with suppress(InvalidValueError):
             size = quantity((claim.spec.resources.requests or {}).get("storage", 0))
             if size >= LARGE_VOLUME_BYTES and "ReadWriteOnce" in (claim.spec.access_modes or ()):
@@ -84,8 +91,8 @@ def _large_claim_with_owner_change(workload: Workload) -> str:
 )
 def test_images_can_be_pulled(workloads: Workloads, expect: Expect) -> None:
     """An image is gone if a pod's status says that it was not found or, with `--check-images`, if its registry says so.
-    A registry that refuses the request or can't be reached makes it unknown. Containers with imagePullPolicy Never are
-    skipped.
+    The result is unknown if the registry refuses the request or can't be reached. Containers with imagePullPolicy Never
+    are skipped.
     """
     snapshot = workloads.snapshot
     if snapshot.image_answers is None and not snapshot.derive(images.known_images):

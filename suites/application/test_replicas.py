@@ -36,7 +36,8 @@ def test_two_replicas(workloads: Workloads, profile: Profile, expect: Expect) ->
         risk = None if enough else singletons.second_replica_risk(workload)
         is_proven = count != 1 or enough or singletons.scaling_evidence(workload)
         wanted = f"wanted {profile.min_replicas}" + ("" if is_proven else f" {singletons.PRECONDITION}")
-        message = f"has {count} replica(s){f': {risk}' if risk else f', {wanted}'}"
+        detail = f": {risk}" if risk else f", {wanted}"
+        message = f"has {count} replica(s){detail}"
         path, value = workload.replicas_evidence
         expect(workload, enough, message, path=path, value=value)
 
@@ -55,8 +56,8 @@ def test_controllers_use_leader_election(workloads: Workloads, snapshot: Snapsho
     or variable may disable leader election, and either its account may update Leases or one of its pods holds one. The
     result is unknown for a leader election variable that its ConfigMap does not set, for a workload named like a
     controller whose bindings are not in the manifests, and for a controller without leader election that serves
-    webhooks. It is advice if only the permissions suggest a controller, because workers that take their jobs from a
-    queue create pods too. Waive this control for a controller that shards its work among its replicas.
+    webhooks. The finding is advice if only the permissions suggest a controller, because workers that take their jobs
+    from a queue create pods too. Waive this control for a controller that shards its work among its replicas.
     """
     for workload in workloads.replicated_nonzero():
         if not isinstance(workload.object, Deployment | StatefulSet) or workload.effective_replicas < 2:

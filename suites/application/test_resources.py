@@ -43,18 +43,20 @@ def test_containers_have_requests_and_memory_limit(workloads: Workloads, snapsho
     all of its pods (as a vertical autoscaler sets them). A limit without a request counts as both. Memory and CPU
     settings in its variables, arguments and ConfigMaps (memory-limit, -Xmx, --max-old-space-size, GOMEMLIMIT) must not
     exceed its limit, and a heap must be below it. A ConfigMap that no container reads counts for the workload that it
-    is named after. A container that has a memory request gets only advice about what else is missing. So do
-    sidecars, and a chart without values: by convention, its installer sets resources. Usage above 90 % of the memory
-    limit is advice: it includes caches, and need not grow with the requests of a lost pod. A Job or CronJob that is
-    retried needs a memory request or limit, or it may exhaust one node after the other.
+    is named after. A container that has a memory request gets only advice about what else is missing. Sidecars get only
+    advice too. So does a chart that is rendered without values, because by convention its installer sets the resources.
+    Usage above 90 % of the memory limit is advice: it includes caches, and need not grow with the requests of a lost
+    pod. A Job or CronJob that is retried needs a memory request or limit, or it may exhaust one node after the other.
     """
     defaults_by_namespace = snapshot.derive(resources.limit_range_defaults)
     for job in filter(_is_retried_job, workloads.all()):
         defaults = defaults_by_namespace.get(job.namespace, resources.NO_RESOURCE_AMOUNTS)
-        for path, container in job.containers[:1]:
+        if job.containers:
+            path, container = job.containers[0]
             missing = resources.missing_resources(resources.effective_amounts(container, defaults), job.spec)
             message = f"container {container.name} has no memory request or limit, and each retry may exhaust a node"
-            is_excused = job.reference in snapshot.chart_defaults or not container.image  # something else completes it
+            # A chart without values, or a container without an image, is completed by something else.
+            is_excused = job.reference in snapshot.chart_defaults or not container.image
             expect(job, "requests.memory" not in missing, message, path=f"{path}.resources", minor=is_excused)
     for workload in workloads.long_running():
         defaults = defaults_by_namespace.get(workload.namespace, resources.NO_RESOURCE_AMOUNTS)
@@ -70,7 +72,7 @@ def test_containers_have_requests_and_memory_limit(workloads: Workloads, snapsho
             path = f"{container_path}.resources"
             lacks_request = "requests.memory" in missing
             expect(workload, not missing, message, path=path, value=evidence, minor=is_excused or not lacks_request)
-            is_excused = True  # the others are sidecars
+            is_excused = True  # the containers after the first are sidecars, which get only advice
             for source, setting in _resource_settings(workload, container):
                 limit = amounts.get(f"limits.{setting.resource}")
                 message = f"{source} sets {setting.text}, but the limit of container {container.name} is {limit}"
@@ -115,7 +117,8 @@ def test_pods_have_local_storage_limit(workloads: Workloads, snapshot: Snapshot,
     defaults_by_namespace = snapshot.derive(resources.limit_range_defaults)
     for workload in workloads.replicated_nonzero():
         defaults = defaults_by_namespace.get(workload.namespace, resources.NO_RESOURCE_AMOUNTS)
-        for path, container in workload.containers[:1] if workload.effective_replicas > 1 else ():
+        if workload.effective_replicas > 1 and workload.containers:
+            path, container = workload.containers[0]
             amounts = resources.effective_amounts(container, defaults)
             is_bounded = "limits.ephemeral-storage" in amounts or "limits.memory" not in amounts
             message = f"container {container.name} has no limits.ephemeral-storage"
@@ -123,6 +126,7 @@ def test_pods_have_local_storage_limit(workloads: Workloads, snapshot: Snapshot,
 
 
 def _missing_in_pods(workload: Workload, name: str) -> list[str]:
+    """Return the requests and limits that the container with this name lacks in at least one of the workload's pods."""
     missing: dict[str, None] = {}
     for pod in workload.pods:
         for container in pod.spec.running_containers:

@@ -30,9 +30,10 @@ def test_rolling_update_keeps_a_pod_serving(workloads: Workloads, expect: Expect
     rounded down against the minimum replica count) must leave at least one pod, and must not be zero together with
     maxSurge. The defaults are 25 % of both for a Deployment, and 1 pod for a StatefulSet. A StatefulSet with OnDelete
     (unless an operator owns it) or with a partition that excludes every pod is a finding too, because its pods are
-    never updated or rolled back. That always counts, except for OnDelete, because some systems must be updated in
-    their own order. A StatefulSet of one pod can't be updated without an outage, nor can a Deployment of one pod that a
-    second pod would harm; APP-01 reports them.
+    never updated or rolled back. A strategy that can never update a pod is never only advice. OnDelete is the
+    exception, because some systems must be updated in their own order. A StatefulSet of one pod can't be updated
+    without an outage, nor can a Deployment of one pod that a second pod would harm. APP-01 reports those workloads
+    instead.
     """
     for workload in workloads.replicated_nonzero():
         try:
@@ -188,13 +189,14 @@ def test_changes_roll_out_and_can_be_rolled_back(workloads: Workloads, expect: E
 def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """A pod's terminationGracePeriodSeconds (30 by default) must exceed the sleep of its preStop hook. For containers
     behind a Service it must exceed the sum of that sleep, the configured shutdown delay and the time to finish open
-    requests. The last is taken from the container's configuration, and is otherwise 5 s. Sleep and delay together must
-    last at least `application.deregister_s`. They are read from preStop hooks, from flags and variables about shutdown
-    or draining, from CoreDNS's `lameduck`, and from the policy's `behavior`. Any other preStop hook, and a configured
-    drain, are accepted without a duration. With none of these the behaviour on SIGTERM is unknown; ELA-06 measures it.
-    Behind an Ingress or a Gateway API route that is a failure, because the proxy learns of a deletion later than the
-    pod does. It is advice for a single pod, and if an update stops all pods anyway. A grace period that ends before the
-    sleep and the delay do always counts, because the process is killed before it begins to shut down.
+    requests. The time for open requests is taken from the container's configuration, and is otherwise 5 s. Sleep and
+    delay together must last at least `application.deregister_s`. They are read from preStop hooks, from flags and
+    variables about shutdown or draining, from CoreDNS's `lameduck`, and from the policy's `behavior`. Any other preStop
+    hook, and a configured drain, are accepted without a duration. With none of these, the behaviour on SIGTERM is
+    unknown, and ELA-06 can measure it. Behind an Ingress or a Gateway API route, such a container fails the control,
+    because the proxy learns of a deletion later than the pod does. That finding is only advice for a single pod, or if
+    an update stops all pods anyway. A grace period that ends before the sleep and the delay are over is never only
+    advice, because the process is killed before it begins to shut down.
     """
     limits = profile.application
     for workload in workloads.long_running():
@@ -264,6 +266,7 @@ def _routed_container_paths(workload: Workload, profile: Profile) -> set[str]:
 
 
 def _is_down_in_updates(workload: Workload) -> bool:
+    """Return whether an update may stop all of the workload's pods at once."""
     try:
         bounds = rollout_bounds(workload)
     except InvalidValueError:

@@ -85,10 +85,11 @@ def test_spread_rules_exist_and_can_be_met(workloads: Workloads, snapshot: Snaps
     """Every workload with two or more replicas must have a topology spread constraint or a pod anti-affinity, required
     or preferred, that selects its own pods. Pods that use the same host port need no rule, because they can't share a
     node. If nodes are known, each required rule is evaluated for the worst failure of one node. All replicas of a
-    Deployment must still be schedulable, and a majority of a StatefulSet, whose members wait for their node. For
-    DoNotSchedule, failed, cordoned and tainted nodes still count as empty domains, unless nodeTaintsPolicy is Honor. A
-    Deployment with maxUnavailable 0 must be able to schedule one more pod than it has replicas. Node selectors and
-    affinity must allow at least two nodes, and no required pod affinity may keep the pods together.
+    Deployment must still be schedulable, but only a majority of a StatefulSet's replicas, because its members wait for
+    their node. For DoNotSchedule, failed, cordoned and tainted nodes still count as empty domains, unless
+    nodeTaintsPolicy is Honor. A Deployment with maxUnavailable 0 must be able to schedule one more pod than it has
+    replicas. Node selectors and affinity must allow at least two nodes, and no required pod affinity may keep the pods
+    together.
     """
     for workload in workloads.replicated_nonzero():
         if workload.effective_replicas < 2:

@@ -64,7 +64,9 @@ def test_stateless_workloads_keep_no_state(workloads: Workloads, snapshot: Snaps
 def _check_shared_claims(workload: Workload, snapshot: Snapshot, expect: Expect) -> None:
     """Check that claims shared by several replicas can be mounted by several nodes."""
     count = workload.effective_replicas
-    for index, volume in workload.volumes if count >= 2 else ():
+    if count < 2:
+        return
+    for index, volume in workload.volumes:
         if volume.persistent_volume_claim is not None:
             name = volume.persistent_volume_claim.claim_name
             claim = snapshot.get_object(PersistentVolumeClaim, workload.namespace, name)
@@ -97,7 +99,7 @@ def test_statefulsets_have_service_volumes_and_quorum(workloads: Workloads, snap
     volumeClaimTemplates or mount a claim; memcached, Sentinels and shards store nothing and are exempt. Software with a
     quorum (recognised by its image: etcd, ZooKeeper, Consul, RabbitMQ, Nacos, CockroachDB) must have an odd number of
     at least three members. For StatefulSets that an operator owns, only the quorum is checked. A known database or
-    queue without a persistent volume always counts.
+    queue without a persistent volume is never only advice.
     """
     for workload in workloads.replicated_nonzero():
         stateful_set = workload.object
@@ -107,7 +109,8 @@ def test_statefulsets_have_service_volumes_and_quorum(workloads: Workloads, snap
             _check_headless_service(workload, stateful_set.spec.service_name, snapshot, expect)
             has_claim = any(volume.persistent_volume_claim is not None for volume in workload.spec.volumes or ())
             stores_nothing = all(
-                has_trait(image_name(c.image), Trait.STORES_NOTHING) for c in workload.spec.containers or ()
+                has_trait(image_name(container.image), Trait.STORES_NOTHING)
+                for container in workload.spec.containers or ()
             )
             writes_to_empty_dir = any(
                 volume.empty_dir is not None for _, volume, _, _ in state.writable_volumes(workload)
@@ -119,10 +122,11 @@ def test_statefulsets_have_service_volumes_and_quorum(workloads: Workloads, snap
                 or not (writes_to_empty_dir or any(state.stateful_containers(workload)))
             )
             message = "has no persistent volumes: its data is lost with each pod"
-            is_lost = any(
-                (product := server_product(main)) and state.lacks_persistence(workload, main, product)
-                for main in (workload.spec.containers or ())[:1]
-            )
+            is_lost = False  # whether the first container is a known data store that is certain to lose its data
+            if workload.spec.containers:
+                main = workload.spec.containers[0]
+                if product := server_product(main):
+                    is_lost = bool(state.lacks_persistence(workload, main, product))
             is_safe = data_is_safe and not is_lost
             expect(workload, is_safe, message, path="spec.volumeClaimTemplates", minor=not is_lost, broken=is_lost)
         count = workload.effective_replicas

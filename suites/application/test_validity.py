@@ -28,10 +28,10 @@ def test_manifests_are_valid(workloads: Workloads, snapshot: Snapshot, expect: E
     rules for workloads, autoscalers, disruption budgets, Services, Ingresses, network policies, storage, quotas and
     access. They must not have broken YAML, or an API version that Kubernetes doesn't serve. A misspelt or misplaced
     field fails, as under kubectl's strict field validation. Any other unknown field may be newer than the schema, and
-    is unknown. So are Kustomize patches, and fields with a `${variable}`. No two manifests in one folder
-    may define an object differently; duplicates in several folders are only noted, because they may be meant for
-    different clusters. Objects of a live cluster have already been accepted by the API server, and only their
-    selectors are checked: these must not be empty, and must match the template's labels.
+    is unknown. Kustomize patches and fields with a `${variable}` are unknown too. No two manifests in one folder may
+    define an object differently; duplicates in several folders are only noted, because they may be meant for different
+    clusters. Objects of a live cluster have already been accepted by the API server, and only their selectors are
+    checked: these must not be empty, and must match the template's labels.
     """
     for workload in workloads.all():
         expect(workload, True)
@@ -54,6 +54,7 @@ def test_manifests_are_valid(workloads: Workloads, snapshot: Snapshot, expect: E
 
 
 def _report(subject: Object | Workload, error: FieldError, expect: Expect) -> None:
+    """Report a validation error as a finding if it is certain, and otherwise as unknown."""
     if error.certain:
         expect(subject, False, f"{error.path} {error.message}", path=error.path, value=error.value)
     else:

@@ -19,10 +19,10 @@ PEAK_RATE = 10
 )
 def test_service_scales_up_under_load(chaos: Chaos) -> None:
     """A service created for the run has an autoscaler on CPU; locust sends it many times as many requests as before.
-    The times until the autoscaler reacts, until the first new pod and until enough pods are Ready, and until p95 stays
-    within its target for the rest of the peak must be within what the cluster's settings add up to, or the policy's
-    limits for ELA-01. Requests are sent on schedule however slow the service is, and none may fail. If a Prometheus has
-    the pods' readiness, it must show more Ready pods too.
+    Four times are measured: until the autoscaler reacts, until the first new pod is Ready, until enough pods are Ready,
+    and until the p95 latency stays within its target for the rest of the peak. Each must be within the time that the
+    cluster's settings imply, or within the policy's limits for ELA-01. Requests are sent on schedule however slow the
+    service is, and none may fail. If a Prometheus has the pods' readiness, it must show more Ready pods too.
     """
     surge = chaos.load_test("autoscaling", rates=(BASE_RATE, PEAK_RATE))
     assert surge.time_to_scaling_decision.within_objective
@@ -179,7 +179,9 @@ def test_own_autoscalers_follow_the_load(chaos: Chaos, workloads: Workloads, exp
     those of ELA-01 and ELA-02. The control applies only on a cluster that Evenkeel has created.
     """
     surges = []
-    for workload in (each for each in workloads.replicated_nonzero() if each.autoscaler is not None):
+    for workload in workloads.replicated_nonzero():
+        if workload.autoscaler is None:
+            continue
         try:
             app = f"{workload.kind.lower()}/{workload.namespace}/{workload.name}"
             surges.append(chaos.load_test("autoscaling", variant="probes", app=app))

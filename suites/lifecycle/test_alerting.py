@@ -32,9 +32,10 @@ def test_alert_rules(view: View, expect: Expect) -> None:
     failed requests (recognised by a 5xx status label, or by name) with a number other than 0 without dividing it by all
     requests; recording rules are expanded for this. On a cluster, every metric that an alert uses must exist in
     Prometheus or be recorded by a rule, except metrics in `absent()` and after `unless`. Each subject in
-    `lifecycle.alerts` needs an alert: nodes and the etcd leader if there is a Prometheus (etcd unless the control plane
-    is hidden), an autoscaler at its maximum if there are autoscalers, and failed requests always. In manifests without
-    an alert on nodes, the subjects are unknown, because such rules cover only one application.
+    `lifecycle.alerts` needs an alert where it applies. Failed requests always need one. Nodes need one if there is a
+    Prometheus, and so does the etcd leader unless the control plane is hidden. An autoscaler at its maximum needs one
+    if there are autoscalers. In manifests without an alert on nodes, the subjects are unknown, because such rules cover
+    only one application.
     """
     snapshot = view.snapshot
     rules = snapshot.derive(alerting.all_rules)
@@ -58,9 +59,8 @@ def test_alert_rules(view: View, expect: Expect) -> None:
             )
             expect(rule.object, False, message, path=rule.path, value=rule.text)
     if any(isinstance(rule.error, Unreadable) for rule in rules):
-        required = [
-            subject for subject in required if subject in covered
-        ]  # a rule that was not read may cover the others
+        # A rule that was not read may cover the other subjects.
+        required = [subject for subject in required if subject in covered]
     if not snapshot.live and "node" not in covered and not covered.issuperset(required):
         expect.uncertain(
             "alert rules", "these manifests have no alert about nodes; rules defined elsewhere may cover the cluster"
@@ -83,6 +83,7 @@ def test_alert_rules(view: View, expect: Expect) -> None:
 
 
 def _required_subjects(view: View) -> list[str]:
+    """Return the subjects in the policy's `lifecycle.alerts` that apply to this cluster or these manifests."""
     snapshot = view.snapshot
     profile = view.profile
     has_prometheus = monitoring.is_installed(snapshot)

@@ -55,6 +55,7 @@ def test_applications_sync_a_fixed_revision(snapshot: Snapshot, profile: Profile
 def _check_automated_sync(
     subject: argocd.ArgoResource, spec: dict[str, object], path: str, expect: Expect, *, minor: bool
 ) -> None:
+    """Check that the application syncs automatically with prune and selfHeal, and retries a failed sync."""
     policy = mapping(spec, "syncPolicy")
     automated = policy.get("automated")
     automated_path = f"{path}.syncPolicy.automated"
@@ -141,8 +142,9 @@ def test_argocd_is_redundant(workloads: Workloads, profile: Profile, expect: Exp
 
 
 def _check_sharding(workload: Workload, expect: Expect) -> None:
-    variables = [v for c in workload.spec.containers or () for v in c.env or ()]
-    configured = next((v.value for v in variables if v.name == "ARGOCD_CONTROLLER_REPLICAS"), "")
+    """Check that ARGOCD_CONTROLLER_REPLICAS equals the number of controller replicas."""
+    variables = [container for variable in workload.spec.containers or () for container in variable.env or ()]
+    configured = next((variable.value for variable in variables if variable.name == "ARGOCD_CONTROLLER_REPLICAS"), "")
     shards = int(configured) if configured.isdigit() else 1
     message = f"has {workload.replicas} controller(s), but ARGOCD_CONTROLLER_REPLICAS is {configured or 'not set'}"
     path = "spec.template.spec.containers[].env[ARGOCD_CONTROLLER_REPLICAS]"

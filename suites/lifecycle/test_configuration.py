@@ -89,8 +89,8 @@ def test_hot_reloaded_config_is_mounted_as_a_volume(
     """A ConfigMap must support hot reloading if the policy names it (`lifecycle.hot_reload`), if it is annotated
     `evenkeel.dev/hot-reload: "true"`, or if it is mounted into a reloader sidecar (config-reloader, configmap-reload,
     k8s-sidecar). Such a ConfigMap must not be immutable, and no container may use it for environment variables or mount
-    it with subPath. Workloads with Reloader's annotations are skipped, because they are restarted when it changes.
-    A finding always counts if the annotation or the policy asks for hot reloading.
+    it with subPath. Workloads with Reloader's annotations are skipped, because they are restarted when it changes. A
+    finding is never only advice if the annotation or the policy asks for hot reloading.
     """
     watched = {
         (workload.namespace, reference.name)
@@ -100,7 +100,9 @@ def test_hot_reloaded_config_is_mounted_as_a_volume(
         for _, _, reference in mounted_references(container, workload.spec)
         if reference.kind is ConfigMap
     }
-    is_declared: dict[tuple[str, str], bool] = {}  # for each ConfigMap that must support hot reloading
+    # The keys are the ConfigMaps that must support hot reloading. The value is true if an annotation or the policy says
+    # so, and false if only a reloader sidecar suggests it.
+    is_declared: dict[tuple[str, str], bool] = {}
     for config_map in snapshot.list_objects(ConfigMap):
         name = f"{config_map.namespace}/{config_map.name}"
         annotated = config_map.annotations.get(HOT_RELOAD_ANNOTATION) == "true"
@@ -116,7 +118,9 @@ def test_hot_reloaded_config_is_mounted_as_a_volume(
                 value=config_map.immutable,
                 broken=declared,
             )
-    for workload in workloads.all() if is_declared else ():
+    if not is_declared:
+        return
+    for workload in workloads.all():
         if not any(key.startswith(RELOADER_ANNOTATION_PREFIXES) for key in workload.annotations):
             for name, path, usage in _config_map_uses(workload):
                 if (workload.namespace, name) in is_declared:

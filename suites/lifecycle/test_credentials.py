@@ -32,7 +32,9 @@ def test_no_long_lived_credentials_or_cluster_admins(workloads: Workloads, expec
         bindings = access_rights.unrestricted_bindings(workload)
         expect(workload, True)
         account_name = f"service account {'/'.join(account)} (of {workload.reference})"
-        for binding, path, value, scope in bindings if account not in checked_accounts else ():
+        if account in checked_accounts:
+            continue
+        for binding, path, value, scope in bindings:
             if scope:
                 message = f"{account_name} may write {scope}: {value}"
                 expect(binding, False, message, path=path, value=value)
@@ -42,6 +44,7 @@ def test_no_long_lived_credentials_or_cluster_admins(workloads: Workloads, expec
 
 
 def _check_secrets(view: View, expect: Expect) -> None:
+    """Report the Secrets that hold a service account token without an expiry, or the credentials of a cluster."""
     try:
         for secret in access_keys.long_lived_tokens(view):
             account = secret.annotations.get(access_keys.SERVICE_ACCOUNT_ANNOTATION, "")

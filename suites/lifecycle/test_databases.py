@@ -19,13 +19,13 @@ from evenkeel.audit.lifecycle import databases
 def test_databases_have_standby_and_backup(workloads: Workloads, expect: Expect) -> None:
     """Operator resources in scope (CloudNativePG, Zalando and Crunchy PostgreSQL, InnoDBCluster, Percona XtraDB,
     MariaDB, MongoDB) must have two instances, or an odd number of at least three if they need a quorum. They must also
-    have a backup schedule in the operator's own form; Zalando's is in the operator's configuration and is unknown, as
-    is a backup by a CronJob or Velero. CloudNativePG poolers, through which clients reach the database, need two
-    instances too. Plain workloads with database images need the same, and a configuration with replication and failover
-    (Patroni, repmgr, group replication, Galera, a replica set); without one, several instances count as one. They count
-    as backed up if their namespace has a CronJob that names a backup tool, or if Velero covers it. If manifests have
-    neither, the backup is unknown. Databases outside the cluster are not checked. On a cluster, the last finished run
-    of every such CronJob must have succeeded.
+    have a backup schedule in the operator's own form. The result is unknown for Zalando, whose schedule is in the
+    operator's configuration, and for a backup by a CronJob or Velero. CloudNativePG poolers, through which clients
+    reach the database, need two instances too. Plain workloads with database images need the same, and a configuration
+    with replication and failover (Patroni, repmgr, group replication, Galera, a replica set); without one, several
+    instances count as one. They count as backed up if their namespace has a CronJob that names a backup tool, or if
+    Velero covers it. If manifests have neither, the backup is unknown. Databases outside the cluster are not checked.
+    On a cluster, the last finished run of every such CronJob must have succeeded.
     """
     databases.check_operator_resources(workloads, expect)
     databases.check_plain_workloads(workloads, expect)

@@ -45,12 +45,13 @@ def test_delivery_order(workloads: Workloads, services: Services, expect: Expect
             message = "needs an approval, but no step suspends the workflow before it deploys"
             expect(application, delivery_order.requires_approval(application), message, path="spec.workflow.steps")
     _check_flux_dependencies(workloads.snapshot, expect)
-    in_scope = [w for w in workloads.in_all_namespaces() if profile.in_scope(w.namespace)]
+    in_scope = [workload for workload in workloads.in_all_namespaces() if profile.in_scope(workload.namespace)]
     _check_sync_waves(in_scope, workloads, expect)
     _check_init_container_waits(in_scope, services, expect)
 
 
 def _check_flux_dependencies(snapshot: Snapshot, expect: Expect) -> None:
+    """Check that the dependsOn entries of Kustomizations and HelmReleases name existing objects, without a cycle."""
     for kind in (Kustomization, HelmRelease):
         # An object without a namespace gets one from its kustomization, and one with a variable may have any name.
         objects = snapshot.list_objects(kind)
@@ -59,8 +60,8 @@ def _check_flux_dependencies(snapshot: Snapshot, expect: Expect) -> None:
         graph: dict[tuple[str, str], list[tuple[str, str]]] = {}
         for resource in objects:
             dependencies = [
-                (text(d, "namespace") or resource.namespace, text(d, "name"))
-                for d in mappings(resource.spec, "dependsOn")
+                (text(entry, "namespace") or resource.namespace, text(entry, "name"))
+                for entry in mappings(resource.spec, "dependsOn")
             ]
             graph[resource.key] = dependencies
             for namespace, name in dependencies:
@@ -86,16 +87,21 @@ def _check_flux_dependencies(snapshot: Snapshot, expect: Expect) -> None:
 
 
 def _check_sync_waves(in_scope: list[Workload], view: View, expect: Expect) -> None:
+    """Check that sync waves are integers, and that no workload is synced before an object that it refers to."""
     objects: list[Object] = [workload.object for workload in in_scope]
     for kind in DEPENDENCY_KINDS:
         objects += view.list_objects(kind)
     ordered = [resource for resource in objects if delivery_order.has_sync_order(resource.annotations)]
-    for subject in (resource for resource in ordered if delivery_order.SYNC_WAVE_ANNOTATION in resource.annotations):
+    for subject in ordered:
+        if delivery_order.SYNC_WAVE_ANNOTATION not in subject.annotations:
+            continue
         wave = subject.annotations[delivery_order.SYNC_WAVE_ANNOTATION]
         message = f"{wave!r} is not a valid sync wave: use a whole number"
         path = f"metadata.annotations[{delivery_order.SYNC_WAVE_ANNOTATION}]"
         expect(subject, delivery_order.INTEGER_PATTERN.fullmatch(wave), message, path=path, value=wave)
-    for workload in in_scope if ordered else ():  # without waves or hooks there is no order to check
+    if not ordered:
+        return  # without waves or hooks there is no order to check
+    for workload in in_scope:
         workload_order = delivery_order.sync_order(workload.annotations)
         for reference in references(workload):
             dependency = (
@@ -115,10 +121,12 @@ def _check_sync_waves(in_scope: list[Workload], view: View, expect: Expect) -> N
 
 
 def _format_sync_order(order: tuple[int, int]) -> str:
+    """Describe a (phase, wave) pair. The phase is -1 before the sync, 0 during it, and 1 after it."""
     return {-1: "before the sync, ", 0: "", 1: "after the sync, "}[order[0]] + f"wave {order[1]}"
 
 
 def _check_init_container_waits(in_scope: list[Workload], services: Services, expect: Expect) -> None:
+    """Check that the Services for which init containers wait exist, and that the waits form no cycle."""
     snapshot = services.snapshot
     wait_graph: dict[str, list[str]] = {}
     for workload in in_scope:
@@ -130,12 +138,10 @@ def _check_init_container_waits(in_scope: list[Workload], services: Services, ex
                 expect.uncertain(workload, f"waits for Service {namespace}/{name}, which is not in these manifests")
                 continue
             message = f"waits for Service {namespace}/{name}, which does not exist"
-            if (
-                expect.present(
-                    workload, service, message, path=path, value=name, kinds=[Service], namespaces=[namespace]
-                )
-                and service is not None
-            ):
+            exists = expect.present(
+                workload, service, message, path=path, value=name, kinds=[Service], namespaces=[namespace]
+            )
+            if exists and service is not None:
                 backends = [backend.reference for backend in services.workloads(service)]
                 wait_graph.setdefault(workload.reference, []).extend(backends)
     cycle = delivery_order.find_cycle(wait_graph)

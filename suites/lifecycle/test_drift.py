@@ -44,7 +44,9 @@ def test_no_drift(view: View, expect: Expect) -> None:
             stuck = age > view.profile.lifecycle.stuck_s
             expect(subject, not stuck, message, path="metadata.deletionTimestamp", value=metadata.finalizers)
             continue
-        for difference in (metadata.applied.differences if metadata.applied else None) or ():
+        if not metadata.applied:
+            continue
+        for difference in metadata.applied.differences or ():
             if difference.path == REPLICAS_PATH and (subject.namespace, subject.kind, subject.name) in autoscaled:
                 continue
             applied = "" if difference.applied is None else f": {difference.applied}"
@@ -54,6 +56,10 @@ def test_no_drift(view: View, expect: Expect) -> None:
 
 
 def _readable_objects(view: View, expect: Expect) -> Iterator[Object]:
+    """Yield the objects in scope of every kind, and report the kinds that can't be listed as unknown.
+
+    Secrets that can't be listed only get a note.
+    """
     unread: dict[ReasonCode, dict[str, str]] = defaultdict(dict)  # the errors by kind
     for kind in ALL_KINDS:
         try:
@@ -76,8 +82,13 @@ def _autoscaled_targets(snapshot: Snapshot) -> set[indexes.OwnerKey]:
 
 
 def _stuck_reason(subject: Object) -> str:
+    """Return why the object's deletion has not finished: a Namespace's conditions, or the remaining finalizers."""
     if isinstance(subject, Namespace):
-        messages = [c.message for c in subject.status.conditions or () if c.status == "True" and c.message]
+        messages = [
+            condition.message
+            for condition in subject.status.conditions or ()
+            if condition.status == "True" and condition.message
+        ]
         if messages:
             return "; ".join(messages)
     finalizers = subject.metadata.finalizers or []

@@ -25,8 +25,8 @@ def test_environments_are_isolated(workloads: Workloads, snapshot: Snapshot, pro
     all pods may allow everything; with only Cilium's or Calico's own kinds this is unknown. No workload may get a token
     of the `default` service account: it must have its own account or mount no token. All settings that name an
     environment (keys and variables such as ENV or SPRING_PROFILES_ACTIVE, and the labels env and environment) must
-    agree throughout the namespace. For manifests without a namespace, whatever the target namespace may provide is
-    only advice.
+    agree throughout the namespace. For manifests without a namespace, a finding is only advice if the target namespace
+    may provide what is missing.
     """
     workloads_by_namespace: dict[str, list[Workload]] = defaultdict(list)
     for workload in workloads.in_tenant_namespaces():
@@ -71,6 +71,7 @@ def test_environments_are_isolated(workloads: Workloads, snapshot: Snapshot, pro
             expect(NO_NAMESPACE, False, message, minor=True)
             continue
         summary = f"namespace {namespace} mixes the environments {' and '.join(names)}"
-        for marker in {stage.name: stage for stage in reversed(markers)}.values():  # one object per environment
+        first_by_environment = {marker.name: marker for marker in reversed(markers)}
+        for marker in first_by_environment.values():
             message = f"{summary}; this object belongs to {marker.name}"
             expect(marker.object, len(names) == 1, message, path=marker.path, value=marker.value)

@@ -54,9 +54,12 @@ def test_kubevela_is_redundant_and_applications_run(
 
 
 def _check_cluster_count(application: VelaApplication, expect: Expect) -> None:
+    """Check that the Application is delivered to at least two clusters."""
     clusters = kubevela.target_clusters(application)
     properties = kubevela.policy_properties(application, "topology")
-    if len(clusters) < 2 and any(p.get("clusterLabelSelector") or p.get("clusterSelector") for p in properties):
+    if len(clusters) < 2 and any(
+        topology.get("clusterLabelSelector") or topology.get("clusterSelector") for topology in properties
+    ):
         expect.uncertain(application, "its clusters are chosen by label, and manifests don't show which ones match")
         return
     message = f"is critical, but deployed only to {', '.join(clusters) or 'its own cluster'}"
@@ -65,6 +68,7 @@ def _check_cluster_count(application: VelaApplication, expect: Expect) -> None:
 
 
 def _check_running(application: VelaApplication, profile: Profile, expect: Expect) -> None:
+    """Check that the Application runs with healthy services, or waits for an approval that the policy requires."""
     phase = text(application.status, "status")
     awaits_approval = phase == "workflowSuspending" and profile.lifecycle.requires_approval(
         f"{application.namespace}/{application.name}"
@@ -73,10 +77,8 @@ def _check_running(application: VelaApplication, profile: Profile, expect: Expec
         expect.uncertain(application, f"is still being deployed ({phase or 'not started'})")
         return
     message = f"is {phase}: {text(application.status, 'workflow.message')}".rstrip(": ")
-    if (
-        expect(application, awaits_approval or phase == "running", message, path="status.status", value=phase)
-        and not awaits_approval
-    ):
+    passed = expect(application, awaits_approval or phase == "running", message, path="status.status", value=phase)
+    if passed and not awaits_approval:
         for index, service in enumerate(mappings(application.status, "services")):
             message = f"service {text(service, 'name')} is unhealthy: {text(service, 'message')}".rstrip(": ")
             healthy = service.get("healthy") is True
@@ -94,9 +96,9 @@ def _check_running(application: VelaApplication, profile: Profile, expect: Expec
     "controller.",
 )
 def test_controller_usage(workloads: Workloads, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
-    """The current usage of each vela-core pod, from the metrics API, is at most half a core and 200 MB for up to the
-    policy's `lifecycle.controller_applications` Applications (100 by default), in proportion for more. Unknown without
-    the metrics API.
+    """The current usage of each vela-core pod, from the metrics API, must be at most half a core and 200 MB. With more
+    Applications than the policy's `lifecycle.controller_applications` (100 by default), these limits grow in
+    proportion. The result is unknown without the metrics API.
     """
     if not kubevela.core_controllers(workloads.in_all_namespaces()):
         expect.not_applicable("there is no KubeVela controller")

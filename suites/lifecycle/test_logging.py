@@ -77,6 +77,7 @@ def test_log_pipeline_survives_a_restart(
 
 
 def _check_persistent(software: Software, path: str, expect: Expect) -> None:
+    """Check that `path` in the log collector's container is on a volume that outlives the pod."""
     storage_type = storage_type_at(software.workload, software.container, path)
     message = (
         f"the log collector's state in {path} is lost with the pod: "

@@ -71,16 +71,18 @@ def test_monitoring_is_redundant(workloads: Workloads, expect: Expect) -> None:
             "notifications are sent several times, and a silence applies to only one of them"
         )
         expect(software.workload, not unclustered, message, path=f"{software.path}.args", value="--cluster.peer")
-    replicas = [m.workload.effective_replicas for m in managers]
+    replicas = [manager.workload.effective_replicas for manager in managers]
     replicas += [integer(alertmanager.spec, "replicas", 1) for alertmanager in snapshot.list_objects(Alertmanager)]
     for software in find_without_operator(all_workloads, {"prometheus"}):
         flags = software.container.flags
-        if "agent" not in flags and "agent" not in flags.get("enable-feature", ""):  # which only forwards its samples
+        # A Prometheus in agent mode only forwards its samples.
+        if "agent" not in flags and "agent" not in flags.get("enable-feature", ""):
             members.check_replicas(software.workload, limits.min_prometheus, expect)
             _check_config_file_alerting(software, max(replicas, default=0), expect)
 
 
 def _check_operator_alerting(prometheus: Prometheus, snapshot: Snapshot, expect: Expect) -> None:
+    """Check that the Prometheus object sends its alerts to Alertmanager Services that exist."""
     path = "spec.alerting.alertmanagers"
     entries = mappings(prometheus.spec, "alerting.alertmanagers")
     if not entries and "additionalAlertManagerConfigs" in prometheus.spec:
@@ -149,14 +151,15 @@ def test_monitors_select_targets_and_are_selected(services: Services, expect: Ex
     PodMonitor, with pod templates and container ports. A Prometheus object must select the monitor by its labels and
     those of its namespace. An absent selector selects nothing, and an absent namespace selector selects only the
     Prometheus object's own namespace. Without any Prometheus object this is unknown, because other software reads
-    monitors too. In manifests, so is a monitor that may select something in a namespace that they don't describe, and
-    a port that an injected sidecar may have.
+    monitors too. In manifests, a monitor is also unknown if it may select something in a namespace that they don't
+    describe, or names a port that an injected sidecar may have.
     """
     prometheuses = services.snapshot.list_objects(Prometheus)
     for monitor in monitoring.all_monitors(services):
         _check_monitor_targets(monitor, services, expect)
         if prometheuses:
-            message = f"no Prometheus selects it; checked: {', '.join(p.reference for p in prometheuses)}"
+            checked = ", ".join(prometheus.reference for prometheus in prometheuses)
+            message = f"no Prometheus selects it; checked: {checked}"
             is_selected = monitoring.is_selected(services.snapshot, monitor)
             if not is_selected and monitoring.depends_on_unseen_namespace(services.snapshot, monitor):
                 expect.uncertain(monitor, "its Namespace, by whose labels a Prometheus may select it, was not seen")
@@ -174,6 +177,7 @@ def test_monitors_select_targets_and_are_selected(services: Services, expect: Ex
 
 
 def _check_monitor_targets(monitor: monitoring.Monitor, services: Services, expect: Expect) -> None:
+    """Check that the monitor selects a Service or pod, and that the selected objects have the ports that it scrapes."""
     snapshot = services.snapshot
     selected: Sequence[Service | PodSpec]
     service_port_names: set[str] = set()
@@ -284,6 +288,7 @@ def test_scrape_targets_are_up(workloads: Workloads, control_plane: ControlPlane
 def _check_component_is_scraped(
     component: str, targets: Sequence[monitoring.ScrapeTarget], control_plane: ControlPlane, expect: Expect
 ) -> None:
+    """Check that Prometheus has a target that is up for each pod of the component, or for each node's kubelet."""
     jobs = monitoring.SCRAPE_JOBS_BY_COMPONENT[component]
     try:
         required = len(

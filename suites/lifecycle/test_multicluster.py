@@ -66,6 +66,7 @@ def test_hub_is_redundant_and_clusters_are_available(
 
 
 def _check_managed_cluster(cluster: ManagedCluster, leases: Leases, expect: Expect) -> None:
+    """Check that the cluster is accepted, joined and available, and that its agent renews its Lease on the hub."""
     accepted = cluster.spec.get("hubAcceptsClient")
     if not expect(
         cluster,

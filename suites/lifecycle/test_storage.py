@@ -43,9 +43,10 @@ def test_storage_outlives_a_node(workloads: Workloads, expect: Expect) -> None:
         for claim in workloads.list_objects(PersistentVolumeClaim):
             _check_claim_is_bound(claim, claim.key in used, workloads, expect)
     may_be_multi_zone = len({node.zone for node in snapshot.list_objects(Node) if node.zone}) > 1 or not snapshot.live
-    for storage_class in {
+    used_classes = {
         used_class.name: used_class for use in uses if (used_class := storage.storage_class_of(snapshot, use.claim))
-    }.values():
+    }
+    for storage_class in used_classes.values():
         topology = "node" if storage.is_node_local(snapshot, storage_class) else "zone"
         if topology == "node" or (storage_class.provisioner in storage.ZONAL_PROVISIONERS and may_be_multi_zone):
             message = (
@@ -67,8 +68,9 @@ def test_storage_outlives_a_node(workloads: Workloads, expect: Expect) -> None:
             minor=has_one_node,
         )
     for workload in workloads.replicated_nonzero():
-        for problem, path in single_copy_claims(workload) if workload.object.controller is None else ():
-            expect(workload, False, problem, path=path, minor=has_one_node)
+        if workload.object.controller is None:
+            for problem, path in single_copy_claims(workload):
+                expect(workload, False, problem, path=path, minor=has_one_node)
     for prometheus in snapshot.list_objects(Prometheus):
         claims = get_nested(prometheus.spec, "storage.volumeClaimTemplate")
         message = "has no volumeClaimTemplate: a pod that moves to another node starts without its metrics"
@@ -88,6 +90,7 @@ def test_storage_outlives_a_node(workloads: Workloads, expect: Expect) -> None:
 
 
 def _check_claim_is_bound(claim: PersistentVolumeClaim, used: bool, view: View, expect: Expect) -> None:
+    """Check that the claim is Bound, unless it is still new, or is not `used` yet and waits for its first pod."""
     phase = claim.status.phase
     if phase == "Pending":
         storage_class = storage.storage_class_of(view.snapshot, claim)

@@ -81,6 +81,7 @@ def test_tracing_is_redundant_and_persistent(
 
 
 def _check_jaeger(jaeger: Jaeger, required: int, expect: Expect) -> None:
+    """Check that the Jaeger object has persistent storage, and at least `required` separate collectors."""
     strategy = text(jaeger.spec, "strategy") or "allInOne"
     kind = text(jaeger.spec, "storage.type") or "memory"
     message = f"strategy {strategy} runs collector, storage and query in one process: use strategy production"
@@ -95,14 +96,17 @@ def _check_jaeger(jaeger: Jaeger, required: int, expect: Expect) -> None:
     )
     if is_distributed:
         collector = mapping(jaeger.spec, "collector")
-        # a fixed number switches Jaeger's own autoscaler off; without one its minimum counts
+        # A fixed number of replicas switches Jaeger's own autoscaler off. Otherwise the autoscaler's minimum counts.
         fixed = collector.get("replicas") is not None or collector.get("autoscale") is False
         field = "collector.replicas" if fixed else "collector.minReplicas"
         members.check_spec_field(jaeger, field, required, expect, default=1, role="collector")
 
 
 def _ephemeral_storage(software: Software) -> str | None:
-    """Return the storage type whose traces are lost with the pod: "" if there is none, None without a configuration."""
+    """Return the configured storage type if it loses its traces with the pod, and otherwise an empty string.
+
+    The result is None if the configuration file was not found.
+    """
     if software.name in COLLECTOR_IMAGES:
         return ""
     if software.name in ALL_IN_ONE_IMAGES:
@@ -138,7 +142,7 @@ def _is_persistent_badger(software: Software, backend: Any) -> bool:
         storage_type_at(software.workload, software.container, str(directory)) for directory in directories
     ]
     return (
-        get_nested(backend, "badger.ephemeral") is False
+        get_nested(backend, "badger.ephemeral") is False  # it is true by default
         and bool(storage_types)
         and PERSISTENT_TYPES.issuperset(storage_types)
-    )  # true by default
+    )

@@ -22,14 +22,15 @@ from evenkeel.report.wording import count
 )
 def test_policy_is_current(profile: Profile, waivers: Waivers, policy_scope: PolicyScope, expect: Expect) -> None:
     """This control runs after all others. No waiver and no entry of the baseline may have expired. Each selector of
-    services or namespaces must match something, and a tier of your own must have an objective. Each
-    waiver must have matched a finding, if its control reached a verdict other than unknown or not-applicable; in a
-    repository with several environments, it must select an object. If the audit covers only a part of what the policy
-    may describe, a selector without a match is unknown, unless `scope.include` leaves out
-    something in that part. Entries of the baseline that are fixed are advice.
+    services or namespaces must match something, and a tier of your own must have an objective. Each waiver must have
+    matched a finding, unless its control was unknown or not applicable. In a repository with several environments, a
+    waiver only has to select an object. If the audit covers only a part of what the policy may describe, a selector
+    without a match is unknown. It still fails if `scope.include` leaves out something in the audited part. Entries of
+    the baseline that are fixed are advice.
     """
 
     def report(selector: Waiver | UnmatchedSelector, message: str, *, path: str = "", conclusive: bool = False) -> None:
+        """Report a selector without a match: as unknown if the input is partial and it is not `conclusive`."""
         if policy_scope.is_partial and not conclusive:
             expect.uncertain(f"{selector.file}:{selector.line}", f"{message} in this part of the input")
         else:
@@ -44,10 +45,10 @@ def test_policy_is_current(profile: Profile, waivers: Waivers, policy_scope: Pol
         for selector in unmatched_selectors(profile, policy_scope):
             report(selector, selector.message, conclusive=selector.is_conclusive)
     else:
-        # The policy is that of the base, so it still has the lines that the change makes unnecessary. But a change
-        # must not rename a service out of its tier.
+        # A change is audited with the policy of its base, which still has the lines that the change makes unnecessary.
+        # Those are not reported. But a change must not rename a service so that it no longer matches its tier.
         before = unmatched_selectors(profile, PolicyScope({"": policy_scope.base}))
-        unused = {(each.reference, each.pattern) for each in before}
+        unused = {(selector.reference, selector.pattern) for selector in before}
         for selector in unmatched_selectors(profile, policy_scope):
             is_harmless = selector.is_lenient or (selector.reference, selector.pattern) in unused
             expect(selector, is_harmless, selector.message)
@@ -56,14 +57,18 @@ def test_policy_is_current(profile: Profile, waivers: Waivers, policy_scope: Pol
 
 
 def _is_misdirected(waiver: Waiver, scope: PolicyScope) -> bool:
-    """A waiver may be for a finding in another environment, but not for an object that none of them has."""
+    """Return whether the waiver names a kind or a namespace, but selects no object in any environment.
+
+    With several environments, a waiver without a finding is not enough, because its finding may be in another one.
+    """
     return bool(waiver.selector.kind or waiver.selector.namespace) and not selects_an_object(waiver, scope)
 
 
 def _check_baseline(waivers: Waivers, expect: Expect) -> None:
+    """Give advice about the entries of the baseline that have expired or are fixed."""
     expired = waivers.debt.expired
     first = min((entry.expires for entry in expired), default="")
-    # What they covered fails by itself, unless it is fixed.
+    # This is only advice: a finding that an expired entry covered now fails its own control, unless it was fixed.
     expect("the baseline", not expired, f"has {count(len(expired), 'expired line')}, since {first}", minor=True)
     fixed = [entry for entry in waivers.debt.unseen() if entry.control in waivers.evaluated_controls]
     message = f"has {count(len(fixed), 'fixed finding')}; remove what is fixed with `evenkeel init --prune`"

@@ -104,9 +104,10 @@ def test_standby_load_balancer_takes_over_the_address(chaos: Chaos) -> None:
     set="complete",
 )
 def test_clock_skew_causes_no_second_leader(chaos: Chaos) -> None:
-    """The clock of the leading controller-manager is set an hour ahead, then an hour behind; then the leading
-    scheduler's an hour ahead, and an API server's ten minutes behind. No other instance may take over, there may never
-    be two leaders at once, and no target's outage may be longer than the policy's recovery objectives for F-22.
+    """The clock of the leading controller-manager is set an hour ahead, then an hour behind. In two more experiments,
+    the leading scheduler's clock is set an hour ahead, and an API server's clock ten minutes behind. No other instance
+    may take over, there may never be two leaders at once, and no target's outage may be longer than the policy's
+    recovery objectives for F-22.
     """
     targets = ("leader-ahead", "leader-behind", "scheduler-ahead", "api-server")
     skews = [chaos.measure("clock-skew", target=target) for target in targets]

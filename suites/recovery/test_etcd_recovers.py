@@ -183,10 +183,10 @@ def test_certificates_are_renewed_without_an_outage(chaos: Chaos) -> None:
     set="complete",
 )
 def test_etcd_is_restored_from_a_snapshot(chaos: Chaos) -> None:
-    """A snapshot is taken, then all data of all members is gone, and it is restored on each. Every write acknowledged
-    before the snapshot was started, or after the restore, must exist. Those in between are lost by any restore and only
-    counted. The application must have no outage, and reads and writes must work again within the policy's recovery
-    objective `return` for F-33.
+    """A snapshot is taken, the data of all members is deleted, and the snapshot is restored on each member. Every write
+    acknowledged before the snapshot was started, or after the restore, must exist. Any restore loses the writes in
+    between, so those are only counted. The application must have no outage, and reads and writes must work again within
+    the policy's recovery objective `return` for F-33.
     """
     restore = chaos.measure("etcd-restore")
     assert restore.restored_etcd

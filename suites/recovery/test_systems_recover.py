@@ -58,6 +58,7 @@ def test_system_survives_node_failure_and_loss_of_all_members(
 
 
 def _installed_systems(chaos: Chaos, workloads: Workloads, expect: Expect) -> list[str]:
+    """Return the names of the testable systems that run in the cluster. Without any, the control is not applicable."""
     labels = {workload.pod_labels.get("app.kubernetes.io/name") for workload in workloads.replicated_nonzero()}
     installed = [system for system in chaos.targets("leader-kill") if system in labels]
     if not installed:

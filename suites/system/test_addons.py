@@ -41,7 +41,8 @@ def test_dns_is_redundant(dns: ClusterDNS, profile: Profile, expect: Expect) -> 
     service = dns.service
     pods = dns.pods
     redundancy.check_ready_pods(service, [pod for pod in pods if pod.ready], profile, expect)
-    for pod in pods[:1]:
+    if pods:
+        pod = pods[0]
         budgets = [budget for budget in dns.budgets if budget_selects(budget, pod.labels)]
         message = "no PodDisruptionBudget selects its pods"
         expect(service, budgets, message, path="pods.metadata.labels", value=pod.labels)
@@ -164,6 +165,7 @@ def _uses_resource_metrics(scaler: HorizontalPodAutoscaler) -> bool:
 
 
 def _check_api_service(api: APIService, services: Services, expect: Expect) -> None:
+    """Check that the APIService is Available, and that its Service has enough Ready endpoints."""
     condition = api.available
     reason = (
         f"{condition.reason}: {condition.message}" if condition is not None else "it reports no Available condition"

@@ -35,9 +35,10 @@ def test_clients_use_the_load_balancer(control_plane: ControlPlane, snapshot: Sn
         if config_map is None:
             continue
         for kubeconfig in parse_embedded_yaml((config_map.data or {}).get(key, "")):
-            for server in filter(
-                None, (text(cluster, "cluster.server") for cluster in mappings(kubeconfig, "clusters"))
-            ):
+            for cluster in mappings(kubeconfig, "clusters"):
+                server = text(cluster, "cluster.server")
+                if not server:
+                    continue
                 host = host_of(server)
                 message = f"points to {server}, the address of a single control-plane node"
                 expect(config_map, host not in node_addresses, message, path=f"data[{key}]", value=server)
@@ -158,7 +159,7 @@ def test_watch_cache_is_enabled(control_plane: ControlPlane, expect: Expect) -> 
             path="--default-watch-cache-size",
             value=size,
         )
-        uncached = [s.partition("#")[0] for s in flag_values(pod, "watch-cache-sizes") if s.endswith("#0")]
+        uncached = [entry.partition("#")[0] for entry in flag_values(pod, "watch-cache-sizes") if entry.endswith("#0")]
         expect(
             pod,
             not uncached,

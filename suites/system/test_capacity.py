@@ -58,7 +58,10 @@ def test_node_autoscaler_is_installed(
     NodePool. The provider of a managed control plane may add nodes without any of these. In that case the result is
     unknown, unless the policy has a statement about it.
     """
-    running = any("cluster-autoscaler" in w.name and w.effective_replicas > 0 for w in workloads.in_all_namespaces())
+    running = any(
+        "cluster-autoscaler" in workload.name and workload.effective_replicas > 0
+        for workload in workloads.in_all_namespaces()
+    )
     status_config_map = snapshot.get_object(ConfigMap, "kube-system", "cluster-autoscaler-status")
     has_autoscaler = running or status_config_map or snapshot.list_objects(KarpenterNodePool)
     statement = profile.statements.get("SYS-35")
@@ -101,7 +104,9 @@ def test_namespaces_have_quota_and_limit_range(
             missing = " or ".join(unseen)
             message = f"have no {missing}; check that the namespace that they are applied to has its own"
             expect(NO_NAMESPACE, False, message, minor=True)
-    for workload in tenants if profile.tenants_have_node_pools else ():
+    if not profile.tenants_have_node_pools:
+        return
+    for workload in tenants:
         if workload.kind != "DaemonSet":
             affinity = workload.spec.affinity.node_affinity
             is_pinned = workload.spec.node_selector or (affinity is not None and affinity.required is not None)

@@ -102,7 +102,8 @@ def test_components_are_kept_running(control_plane: ControlPlane, expect: Expect
             message = f"restart policy is {spec.restart_policy}, wanted Always"
             restarts_always = spec.restart_policy == "Always"
             expect(pod, restarts_always, message, path="spec.restartPolicy", value=spec.restart_policy)
-            for container in (spec.containers or ())[:1]:
+            if spec.containers:
+                container = spec.containers[0]
                 probe_by_field = {"livenessProbe": container.liveness_probe, "startupProbe": container.startup_probe}
                 for field, probe in probe_by_field.items():
                     message = f"container {container.name} has no {field}"

@@ -31,7 +31,7 @@ def test_odd_number_of_voting_members(etcd: Etcd, expect: Expect) -> None:
         expect(member, member.name, "was added but never started", path="name", value=member.name)
         message = "is a learner: it has no vote and does not count towards the quorum"
         expect(member, not member.learner, message, path="isLearner", value=True)
-    voting = [m.name for m in etcd.members if m.is_voter]
+    voting = [member.name for member in etcd.members if member.is_voter]
     expect.at_least("etcd", len(voting), thresholds.MIN_ETCD_MEMBERS, "voting member(s)", path="members", value=voting)
     message = f"{len(voting)} voting members: an even number survives no more failures than one member fewer"
     expect("etcd", len(voting) % 2 == 1, message, path="members", value=voting)
@@ -186,8 +186,8 @@ def _percentile(samples: Mapping[str, float], series: str, quantile: float) -> t
 )
 def test_members_are_spread_over_nodes_and_zones(etcd: Etcd, nodes: Nodes, expect: Expect) -> None:
     """Each member's peer address must belong to a node, and no node may have two members. If the cluster has zones, no
-    zone may hold a majority of the voting members. With two zones that is unavoidable, so each must hold at least one.
-    Members on machines that are not nodes of the cluster are unknown.
+    zone may hold a majority of the voting members. With two zones that is unavoidable, so each zone must hold at least
+    one member. Members on machines that are not nodes of the cluster are unknown.
     """
     node_by_member: dict[str, str] = {}
     by_address = {address: node for node in nodes.all() for address in node.addresses}

@@ -84,7 +84,9 @@ def test_leases_are_renewed(control_plane: ControlPlane, leases: Leases, nodes: 
         else:
             message = f"{detail}, though its lease duration is {duration} s; last holder: {lease.spec.holder_identity}"
             expect(lease, not stale, message, path="spec.renewTime", value=lease.spec.renew_time)
-    for component in (CONTROLLER_MANAGER, SCHEDULER) if not control_plane.provider_managed else ():
+    if control_plane.provider_managed:
+        return
+    for component in (CONTROLLER_MANAGER, SCHEDULER):
         leader_lease = leases.snapshot.get_object(Lease, NAMESPACE, component)
         pods = control_plane.pods(component)
         if leader_lease is not None and leader_lease.spec.holder_identity and pods:
@@ -94,10 +96,18 @@ def test_leases_are_renewed(control_plane: ControlPlane, leases: Leases, nodes: 
 
 
 def _check_holder(lease: Lease, pods: Sequence[Pod], nodes: Nodes, expect: Expect) -> None:
+    """Check that the Lease's holder, which is named after a node or a pod, is a Ready pod among `pods`."""
     identity = lease.spec.holder_identity or ""
     host = holder_hostname(identity)
-    node = next((n for n in nodes.all() if host in (n.name, n.labels.get("kubernetes.io/hostname"))), None)
-    holder_pods = [p for p in pods if host == p.name or (node is not None and p.spec.node_name == node.name)]
+    node = next(
+        (
+            candidate
+            for candidate in nodes.all()
+            if host in (candidate.name, candidate.labels.get("kubernetes.io/hostname"))
+        ),
+        None,
+    )
+    holder_pods = [pod for pod in pods if host == pod.name or (node is not None and pod.spec.node_name == node.name)]
     if node is None and not holder_pods:
         expect.uncertain(lease, f"its holder {identity} matches neither a node nor a pod of the component")
         return

@@ -23,13 +23,17 @@ from evenkeel.kube.snapshot.views.control_plane import (
 )
 def test_two_schedulable_workers(nodes: Nodes, workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """At least the policy's `min_workers` nodes must be Ready, not cordoned, and without a NoSchedule or NoExecute
-    taint. Control-plane nodes without such a taint count, because pods run there. If there are too few, tainted
-    nodes count for the workloads that tolerate them, and each replicated workload must have enough.
+    taint. Control-plane nodes without such a taint count, because pods run there. If there are too few, tainted nodes
+    count for the workloads that tolerate them, and each replicated workload must be able to run on that many nodes.
     """
     schedulable = [node.name for node in nodes.schedulable()]
     if len(schedulable) < profile.min_workers:
-        tolerated = ([node.name for node in nodes.all() if accepts(node, each.spec)] for each in workloads.replicated())
-        schedulable = max(schedulable, min(tolerated, key=len, default=[]), key=len)
+        # Workloads may tolerate the taints. The workload with the fewest usable nodes decides.
+        usable_nodes = (
+            [node.name for node in nodes.all() if accepts(node, workload.spec)] for workload in workloads.replicated()
+        )
+        fewest_usable = min(usable_nodes, key=len, default=[])
+        schedulable = max(schedulable, fewest_usable, key=len)
     unschedulable = [node.name for node in nodes.all() if not node.control_plane and node.name not in schedulable]
     detail = f" ({', '.join(unschedulable)} NotReady, cordoned or tainted)" if unschedulable else ""
     expect.at_least(

@@ -32,11 +32,11 @@ NO_ROTATION_TTL_S = 1e15  # a kubelet without rotation reports an infinite time
     source="F-23",
 )
 def test_certificates_are_valid(snapshot: Snapshot, expect: Expect) -> None:
-    """These certificates are valid for at least 30 days: the serving certificates of the API endpoint and of every API
-    server, controller-manager, scheduler and etcd, as seen in a TLS handshake; the kubelets' client and serving
-    certificates, by their metrics; and in each CA bundle of webhooks and aggregated APIs at least one. Client
-    certificates in files on nodes can't be seen, nor the serving certificates of components that could not be reached:
-    the report notes them.
+    """Three groups of certificates must be valid for at least 30 more days. The serving certificates of the API
+    endpoint and of every API server, controller-manager, scheduler and etcd are read in a TLS handshake. The kubelets'
+    client and serving certificates are read from their metrics. In each CA bundle of a webhook or an aggregated API, at
+    least one certificate must be valid for that long. Client certificates in files on nodes can't be seen, nor can the
+    serving certificates of components that could not be reached. The report notes them.
     """
     evidence = snapshot.evidence("certificates")
     expirations: list[tuple[Object | str, str, datetime | None]] = [
@@ -82,7 +82,7 @@ def _latest_expiry(bundle: str | None) -> datetime | None:
 
     try:
         pem = base64.b64decode(bundle, validate=True)
-        return max(c.not_valid_after_utc for c in x509.load_pem_x509_certificates(pem))
+        return max(certificate.not_valid_after_utc for certificate in x509.load_pem_x509_certificates(pem))
     except (binascii.Error, ValueError):
         return None
 
@@ -106,7 +106,9 @@ def test_version_skew(control_plane: ControlPlane, nodes: Nodes, snapshot: Snaps
     older. If the API server pods can't be seen, the version that the API reports is used.
     """
     pods_are_visible = not control_plane.provider_managed
-    servers = [v for pod in control_plane.pods(API_SERVER) if (v := _image_version(pod))] if pods_are_visible else []
+    servers: list[Version] = []
+    if pods_are_visible:
+        servers = [parsed for pod in control_plane.pods(API_SERVER) if (parsed := _image_version(pod))]
     if reported := _parse_version(str(snapshot.cluster.get("version", ""))):
         servers = servers or [reported]
     if not servers:
@@ -117,10 +119,11 @@ def test_version_skew(control_plane: ControlPlane, nodes: Nodes, snapshot: Snaps
     message = f"API servers run {server_versions[0]} to {server_versions[-1]}: more than one minor version apart"
     expect("API servers", _minor_skew(newest, oldest) <= 1, message, path="version", value=server_versions)
     components: list[tuple[Pod | Node, str, Version | None, int]] = []
-    for component in (CONTROLLER_MANAGER, SCHEDULER) if pods_are_visible else ():
-        components += [
-            (pod, "spec.containers[0].image", _image_version(pod), 1) for pod in control_plane.pods(component)
-        ]
+    if pods_are_visible:
+        for component in (CONTROLLER_MANAGER, SCHEDULER):
+            components += [
+                (pod, "spec.containers[0].image", _image_version(pod), 1) for pod in control_plane.pods(component)
+            ]
     for node in nodes.all():
         info = node.status.node_info
         path = "status.nodeInfo"
@@ -152,6 +155,7 @@ def _image_version(pod: Pod) -> Version | None:
 
 
 def _minor_skew(newer: Version, older: Version) -> int:
+    """Return how many minor versions lie between the two, or 99 if their major versions differ."""
     return newer[1] - older[1] if newer[0] == older[0] else 99
 
 

@@ -56,13 +56,10 @@ def test_fail_closed_webhooks_are_safe(snapshot: Snapshot, services: Services, e
         else:
             webhooks_by_service[service.key].append((configuration, webhook.name))
     check_redundancy = _check_ready_endpoints if snapshot.live else _check_replicas
-    for key, (
-        (first, name),
-        *more,
-    ) in webhooks_by_service.items():  # once for each Service, however many webhooks use it
-        check_redundancy(
-            first, f"{name} and {len(more)} more" if more else name, services.get_or_empty(*key), services, expect
-        )
+    for key, webhooks in webhooks_by_service.items():  # once for each Service, however many webhooks use it
+        first_configuration, first_name = webhooks[0]
+        names = f"{first_name} and {len(webhooks) - 1} more" if len(webhooks) > 1 else first_name
+        check_redundancy(first_configuration, names, services.get_or_empty(*key), services, expect)
 
 
 def _intercepts_critical_resources(webhook: Webhook) -> bool:
@@ -100,6 +97,7 @@ def _check_excluded_namespaces(
 def _check_ready_endpoints(
     configuration: Object, names: str, service: Service, services: Services, expect: Expect
 ) -> None:
+    """Check that the Service of the webhooks `names` has two or more Ready endpoints that are not all on one node."""
     endpoints = services.ready_endpoints(service)
     service_name = "/".join(service.key)
     message = f"webhook {names} has {len(endpoints)} Ready endpoint(s) behind Service {service_name}, wanted 2"

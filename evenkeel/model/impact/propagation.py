@@ -142,12 +142,12 @@ def _why_down(backend: Backend) -> str:
 
 
 def _prepend(name: str, chain: tuple[str, ...]) -> tuple[str, ...]:
-    """Return the chain with `name` in front. At `MAX_CHAIN_LENGTH`, an ellipsis replaces the names after the first."""
+    """Return the chain with `name` in front. A chain of `MAX_CHAIN_LENGTH` loses its first two names to an ellipsis."""
     return (name, *chain) if len(chain) < MAX_CHAIN_LENGTH else (name, "…", *chain[2:])
 
 
 def _inherit(outage: Estimate, certain: bool, chain: Sequence[str]) -> Estimate:
-    """Return a dependency's outage as a caller sees it. `chain` names the services from the caller to the dependency."""
+    """Return a dependency's outage as a caller sees it. `chain` leads from the caller to the dependency."""
     if outage.effect is Effect.UNKNOWN:
         reason = outage.reason and Reason(outage.reason.code, f"it needs {chain[-1]}: {outage.reason}")
         return replace(outage, chain=chain, reason=reason)

@@ -123,7 +123,9 @@ def _apply_change(change: Change, objects: dict[type[Object], list[Object]]) -> 
                 f"no failure scenario depends on a {change['kind']} of {change.get('apiVersion')}; "
                 "check kind and apiVersion"
             )
-    for model in [kind.model] if kind is not None else REPLICATED_KINDS:
+    # An inline change names no kind, so it may be for any replicated workload.
+    models: Iterable[type[Object]] = [kind.model] if kind is not None else REPLICATED_KINDS
+    for model in models:
         for index, existing in enumerate(objects.get(model, ())):
             if existing.name == name and (existing.namespace or "default") == namespace:
                 objects[model][index] = _patched(existing, change)
