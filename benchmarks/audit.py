@@ -7,8 +7,7 @@ The input is synthetic (benchmarks/corpus.py, benchmarks/cluster_objects.py). Ma
 per service. A cluster is a replay server for LIST requests (benchmarks/replay.py), so any size can be measured
 anywhere. With `--live` it is a real API server (benchmarks/apiserver.py).
 
-Each figure is the best of `--times` runs; other tools run once. The output is Markdown, as in
-docs/explanation/measurements.md.
+Each figure is the best of `--times` runs; other tools run once. The output is Markdown.
 """
 
 from __future__ import annotations

@@ -3,7 +3,7 @@
     python benchmarks/fleet.py [--clusters 100] [--services 400]
 
 The clusters are simulated by one local replay server (benchmarks/replay.py), which also uses CPU. The output is
-Markdown, as in docs/explanation/measurements.md.
+Markdown.
 """
 
 from __future__ import annotations
