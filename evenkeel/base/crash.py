@@ -1,4 +1,7 @@
-"""Tells a defect in Evenkeel from a problem with the cluster or the input. A defect is never a refusal or a verdict."""
+"""Distinguishes a defect in Evenkeel from a problem with the cluster or the input.
+
+A defect is raised as `InternalError`, so that it is never reported as a refused fault or as a test's verdict.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Finds the parts that extend a package with one module each, such as scenarios, operator adapters and formats."""
+"""Discovers extensions, such as scenarios and report formats, by collecting attributes from a package's modules."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reports the phase that an experiment is in, to whoever shows progress."""
+"""Passes progress messages, such as the current phase of an experiment, to the callback set with `reporting_to`."""
 
 from __future__ import annotations
 

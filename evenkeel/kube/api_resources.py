@@ -69,15 +69,21 @@ def find(rest: Rest, text: str) -> ApiResource:
     if not found:
         raise ClusterError(f"the cluster has no resource type {text!r}{unread}; see `kubectl api-resources`")
     if len(found) > 1:
-        raise ClusterError(f"{text!r} is ambiguous: write {' or '.join(f'{name}.{each.group}' for each in found)}")
+        raise ClusterError(f"{text!r} is ambiguous: write {' or '.join(f'{name}.{match.group}' for match in found)}")
     return found[0]
 
 
 def _in_group(rest: Rest, group: _Group, name: str) -> ApiResource | None:
+    """Return the resource with this name from the first version of the API group that has it, or None."""
     for served in group.versions:
-        for each in rest.get(_prefix(group.name, served.version), _Resources).resources or ():
-            if "/" not in each.name and name in (each.name, each.singular_name, each.kind.lower(), *each.short_names):
-                return msgspec.structs.replace(each, group=group.name, version=served.version)
+        for resource in rest.get(_prefix(group.name, served.version), _Resources).resources or ():
+            if "/" not in resource.name and name in (
+                resource.name,
+                resource.singular_name,
+                resource.kind.lower(),
+                *resource.short_names,
+            ):
+                return msgspec.structs.replace(resource, group=group.name, version=served.version)
     return None
 
 

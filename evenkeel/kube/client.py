@@ -1,4 +1,4 @@
-"""Requests to a cluster's API as the identity of a kubeconfig context."""
+"""Sends HTTP requests to a cluster's API server, authenticated as the user of a kubeconfig context."""
 
 from __future__ import annotations
 

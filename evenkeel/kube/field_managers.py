@@ -1,4 +1,4 @@
-"""Tells who has set a field of an object.
+"""Finds the field managers that have set a field of an object.
 
 Source: Kubernetes documentation, "Server-Side Apply", on field management.
 """

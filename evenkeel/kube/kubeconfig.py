@@ -103,7 +103,9 @@ def entries(location: Path, context: str | None) -> tuple[str, Entry, Entry]:
 
 
 def servers(location: Path, context: str) -> set[str]:
-    """Return the servers that a context can mean. There are several if files use one name for different clusters.
+    """Return the URLs of all API servers that the context may refer to.
+
+    There is more than one if several kubeconfig files use the same name for different clusters.
 
     Raises:
         ClusterError: As for `entries`.
@@ -114,7 +116,7 @@ def servers(location: Path, context: str) -> set[str]:
         if context in config.contexts:
             name = str(config.contexts[context].get("cluster"))
             defining = [config] if name in config.clusters else configs
-            meant += [each.clusters[name] for each in defining if name in each.clusters]
+            meant += [source.clusters[name] for source in defining if name in source.clusters]
     return {str(cluster["server"]).rstrip("/") for cluster in meant if "server" in cluster}
 
 

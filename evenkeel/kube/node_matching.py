@@ -47,13 +47,15 @@ def accepts(node: Node, spec: PodSpec) -> bool:
     """Return whether the pod's tolerations and node affinity let it onto a node that is Ready and not cordoned."""
     taints = (taint for taint in node.spec.taints or () if taint.effect != "PreferNoSchedule")
     is_open = node.ready and not node.spec.unschedulable
-    return is_open and matches_node_affinity(node, spec) and all(tolerates(spec.tolerations, each) for each in taints)
+    return is_open and matches_node_affinity(node, spec) and all(tolerates(spec.tolerations, taint) for taint in taints)
 
 
 def required_label_keys(spec: PodSpec) -> set[str]:
     """Return the keys of the node labels that the pod asks for, in its node selector or required node affinity."""
-    requirements = (each for term in spec.affinity.required_node_terms for each in term.match_expressions or ())
-    needed = {each.key for each in requirements if each.operator not in ("NotIn", "DoesNotExist")}
+    requirements = (
+        expression for term in spec.affinity.required_node_terms for expression in term.match_expressions or ()
+    )
+    needed = {requirement.key for requirement in requirements if requirement.operator not in ("NotIn", "DoesNotExist")}
     return needed.union(spec.node_selector or ())
 
 

@@ -1,7 +1,9 @@
-"""Makes the official client use our connections. It is imported late: its models take a second to load.
+"""Makes the official Kubernetes Python client send its requests through Evenkeel's connections.
 
-On its own it drops impersonation, and its streams know neither SOCKS nor our TLS settings. It has no setting for that,
-so the two places where it opens connections are replaced.
+On its own, the official client ignores impersonation, and its streams support neither SOCKS proxies nor Evenkeel's TLS
+settings. It has no option to change that, so this module patches the two places where it opens connections.
+
+The official client is imported inside the functions, because its models take a second to load.
 """
 
 from __future__ import annotations

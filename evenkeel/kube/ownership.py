@@ -32,7 +32,7 @@ class Ownership:
     def __init__(self, snapshot: Snapshot | None, label: str) -> None:
         self._label = label
         namespaces = snapshot.objects.get(Namespace, ()) if snapshot is not None else ()
-        self._by_namespace = {each.name: owner(each, label) for each in namespaces}
+        self._by_namespace = {namespace.name: owner(namespace, label) for namespace in namespaces}
 
     def of(self, subject: Any) -> str:
         """Return the owner of an object or workload, or an empty string."""

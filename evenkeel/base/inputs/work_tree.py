@@ -1,7 +1,7 @@
-"""Opens paths so that no symbolic link of a work tree leads out of it.
+"""Opens paths without following a symbolic link from inside a work tree to a place outside it.
 
-Whoever can commit to a repository can replace any path in it with a link, also one that a CI job names in an option.
-Links elsewhere, such as /dev/stdin, are the user's own, and are followed.
+Anyone who can commit to a repository can replace any path in it with a link, including a path that a CI job passes as
+an option. Links outside a work tree, such as /dev/stdin, belong to the user and are followed.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ def find_root(directory: Path) -> Path | None:
     if checkout := next((folder for folder in ancestors if os.path.exists(folder / ".git")), None):
         return checkout
     nearby = ancestors[: MAX_LEVELS_WITHOUT_GIT + 1]
-    return next((each for each in nearby if any(os.path.lexists(each / name) for name in _EXPORT_MARKERS)), None)
+    return next((folder for folder in nearby if any(os.path.lexists(folder / name) for name in _EXPORT_MARKERS)), None)
 
 
 def contains(root: Path, path: Path) -> bool:

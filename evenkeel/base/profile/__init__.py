@@ -1,4 +1,11 @@
-"""What is acceptable: the user's policy in `evenkeel.yaml`, over the built-in profile for one kind of cluster."""
+"""Loads the settings of a run: a built-in profile for one kind of cluster, overridden by the user's policy.
+
+The policy is the file `evenkeel.yaml`. `policy_file` finds it, and `reading.load` validates it, merges it into a
+built-in profile and returns an immutable `Profile`. `waivers` and `baseline` describe the failures that the user
+accepts. `reference` generates the policy's JSON Schema and reference page from the docstrings of the sections.
+
+Read `fields.py` first, which defines `Profile`, and then `reading.py`.
+"""
 
 from __future__ import annotations
 

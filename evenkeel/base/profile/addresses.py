@@ -1,4 +1,7 @@
-"""The values of the policy's `addresses`: a Service, or a text such as `postgresql://{shop/db:5432}/orders`."""
+"""Parses the values of the policy's `addresses`, and fills in the host and port of each Service that they name.
+
+A value is either a Service (`shop/db:5432`) or a template such as `postgresql://{shop/db:5432}/orders`.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """The baseline: failures that existed when Evenkeel was adopted, and that are accepted as debt until they expire.
 
-A waiver accepts a cause with whatever follows from it. An entry of the baseline accepts only what was recorded, so
-that anything new or worse fails.
+A waiver accepts a cause and all of its consequences. In contrast, a baseline entry accepts only the failure that was
+recorded, so a new or worse failure still fails the run.
 """
 
 from __future__ import annotations
@@ -128,7 +128,7 @@ class Debt:
         def is_valid(entry: Entry) -> bool:
             return entry.environment == environment and entry.expires >= today
 
-        self.expired = [each for each in baseline.entries if each.environment == environment and not is_valid(each)]
+        self.expired = [entry for entry in baseline.entries if entry.environment == environment and not is_valid(entry)]
         self.covers_unevaluated = any(map(is_valid, baseline.unevaluated))
         self._findings = {entry.key: entry for entry in baseline.findings if is_valid(entry)}
         self._entries = list(filter(is_valid, baseline.findings))

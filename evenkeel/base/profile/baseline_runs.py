@@ -1,4 +1,4 @@
-"""Makes a baseline from the results of audits, and removes from it what later audits no longer show."""
+"""Creates a baseline from the results of audits, and removes the entries that a later audit shows to be fixed."""
 
 from __future__ import annotations
 
@@ -46,19 +46,23 @@ def record(audits: Sequence[Audit], expires: date) -> Baseline:
             for file, count in audit.unreadable.items()
         ),
         unevaluated=tuple(
-            Entry(environment=each.environment, expires=expires) for each in audits if each.is_unevaluated
+            Entry(environment=audit.environment, expires=expires) for audit in audits if audit.is_unevaluated
         ),
     )
 
 
 def _failing_findings(audit: Audit, expires: date) -> Iterator[FindingEntry]:
-    """Yield the findings that fail. Those of the matrix are recorded as cells, and a broken test is no debt."""
+    """Yield a baseline entry for each control, object and field that has failing findings in the audit.
+
+    The failure matrix is skipped, because its failures are recorded as cells of services. Findings about broken tests
+    are skipped, because a baseline must not accept them.
+    """
     for control in audit.run.controls:
         if control.id == MATRIX_CONTROL or control.layer == TESTS_LAYER:
             continue
-        failing = [each for each in control.findings if not each.advice and each.waiver is None]
-        owners = {each.object: each.owner for each in failing}
-        for (name, field), count in Counter((each.object, each.field_key) for each in failing).items():
+        failing = [finding for finding in control.findings if not finding.advice and finding.waiver is None]
+        owners = {finding.object: finding.owner for finding in failing}
+        for (name, field), count in Counter((finding.object, finding.field_key) for finding in failing).items():
             yield FindingEntry(
                 control.id, name, field, count, environment=audit.environment, owner=owners[name], expires=expires
             )
@@ -73,12 +77,14 @@ def _failing_services(audit: Audit, expires: date) -> Iterator[ServiceEntry]:
 
 
 def prune(baseline: Baseline, audit: Audit) -> Baseline:
-    """Return the baseline without what the audit shows to be fixed, and with what has improved in its new state.
+    """Return the baseline without the entries that the audit shows to be fixed, and with improved entries reduced.
 
-    Nothing is added, and no date changes. Entries of other environments, of weaknesses, and of controls that checked
-    nothing because their input was unreadable, stay.
+    No entry is added, and no expiry date changes. Three groups of entries stay unchanged: those of other environments,
+    those of weaknesses, and those of controls that checked nothing because their input was unreadable.
     """
-    unchecked = {each.id for each in audit.run.controls if each.verdict is Verdict.UNKNOWN and not each.checked}
+    unchecked = {
+        control.id for control in audit.run.controls if control.verdict is Verdict.UNKNOWN and not control.checked
+    }
     counts = Counter(
         (control.id, stable_name(finding.object), finding.field_key)
         for control in audit.run.controls

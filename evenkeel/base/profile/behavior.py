@@ -1,4 +1,4 @@
-"""What the user declares about a service's processes, because no manifest shows it."""
+"""The policy's settings for behavior that no manifest shows, such as how long a service keeps serving after SIGTERM."""
 
 from __future__ import annotations
 
@@ -19,15 +19,16 @@ class Behavior(Section, frozen=True):
 
 def declared_sigterm_delay_s(declared: Mapping[str, Behavior], names: Collection[str]) -> float | None:
     """Return the shortest `serves_after_sigterm` for any of `names` (NAMESPACE/NAME) in seconds, or None."""
-    values = (each.serves_after_sigterm for each in _matching(declared, names))
+    values = (behavior.serves_after_sigterm for behavior in _matching(declared, names))
     return min((duration_s(value) for value in values if value is not None), default=None)
 
 
 def declared_keepalive_s(declared: Mapping[str, Behavior], names: Collection[str]) -> float | None:
     """Return the longest `client_keepalive` for any of `names` (NAMESPACE/NAME) in seconds, or None."""
-    values = (each.client_keepalive for each in _matching(declared, names))
+    values = (behavior.client_keepalive for behavior in _matching(declared, names))
     return max((duration_s(value) for value in values if value is not None), default=None)
 
 
 def _matching(declared: Mapping[str, Behavior], names: Collection[str]) -> list[Behavior]:
-    return [each for pattern, each in declared.items() if any(selects(pattern, name) for name in names)]
+    """Return the declared behaviors whose pattern selects at least one of `names` (NAMESPACE/NAME)."""
+    return [behavior for pattern, behavior in declared.items() if any(selects(pattern, name) for name in names)]

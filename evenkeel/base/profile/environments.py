@@ -1,4 +1,7 @@
-"""Declared environments: what a repository deploys, and how. A declaration never names a command."""
+"""The policy's declarations of environments, which list the charts, overlays and files that a repository deploys.
+
+A declaration only describes sources. It can't name a command to run.
+"""
 
 from __future__ import annotations
 
@@ -117,16 +120,18 @@ class DeclaredEnvironment(DeclaredSource, frozen=True):
             raise ValueError(f"{self.given_keys[0]} can't be combined with sources; move it into one of them")
         elif len(self.sources) > 1 and any(source.dump for source in self.sources):
             raise ValueError("a dump must be the only source of its environment")
-        if (self.kind.values or self.kind.set) and not any(each.chart for each in self.sources_on_kind):
+        if (self.kind.values or self.kind.set) and not any(source.chart for source in self.sources_on_kind):
             raise ValueError("kind.values and kind.set apply to charts; name an overlay or files under kind.sources")
 
     @property
     def sources_on_kind(self) -> list[DeclaredSource]:
-        """What is installed on kind after the prerequisites."""
+        """The sources that are installed on kind after the prerequisites, with kind's values added to each chart."""
         kind = self.kind
         return [
-            replace(each, values=(*each.values, *kind.values), set={**each.set, **kind.set}) if each.chart else each
-            for each in kind.sources or self._own_sources
+            replace(source, values=(*source.values, *kind.values), set={**source.set, **kind.set})
+            if source.chart
+            else source
+            for source in kind.sources or self._own_sources
         ]
 
     @property

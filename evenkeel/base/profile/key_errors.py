@@ -1,4 +1,4 @@
-"""Finds every invalid key and value in a settings file, where msgspec would stop at the first."""
+"""Finds all invalid keys and values in a settings file. On its own, msgspec reports only the first error."""
 
 from __future__ import annotations
 

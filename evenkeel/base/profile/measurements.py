@@ -1,6 +1,7 @@
-"""Reads and writes `evenkeel-dependencies.yaml`, the file to commit that says which dependencies are hard or soft.
+"""Reads and writes `evenkeel-dependencies.yaml`, which records whether each measured dependency is hard or soft.
 
-It is sorted, and holds no counts or latencies, so that measuring the same behavior again changes only a date.
+Users commit this file. It is sorted and holds no counts or latencies, so measuring the same behavior again changes only
+a date.
 """
 
 from __future__ import annotations

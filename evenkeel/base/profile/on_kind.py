@@ -16,10 +16,13 @@ def applies(provider: str, environment: str) -> bool:
 
 
 def adapt(profile: Profile) -> Profile:
-    """Return the profile without the settings for real systems, whose responses would hide an outage on kind."""
+    """Return the profile without the settings that refer to real systems, such as probes with their own URL.
+
+    A real system would keep responding during a fault on kind, and would therefore hide an outage.
+    """
     defaults = Profile()
-    inside = {service: tuple(each for each in probes if not each.url) for service, probes in profile.probes.items()}
-    probes = {service: each for service, each in inside.items() if each}
+    inside = {service: tuple(probe for probe in probes if not probe.url) for service, probes in profile.probes.items()}
+    probes = {service: service_probes for service, service_probes in inside.items() if service_probes}
     return replace(
         profile,
         probes=probes,

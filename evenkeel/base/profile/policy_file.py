@@ -19,13 +19,14 @@ _PRIVILEGED_KEYS = ("disruption", "nodes", "probe_pods", "addresses", "traffic",
 
 
 def candidates(paths: Sequence[Path] = ()) -> list[Path]:
-    """Return where the policy for the audited `paths`, or for a cluster or a snapshot, is looked for, in order.
+    """Return the paths at which to look for `evenkeel.yaml`, nearest first.
 
-    The search begins in the directory that holds all paths, or in the working directory if there are none. It goes up
-    to the root of the repository, or to the working directory if the paths are below it and in no repository.
+    `paths` are the audited files and directories, and are empty for a cluster or a snapshot. The search begins in their
+    common directory, or in the working directory if there are none. It continues up to the root of the repository.
+    Outside a repository, it continues up to the working directory if it began below that directory.
     """
     here = Path.cwd()
-    directories = [each if each.is_dir() else each.parent for each in map(work_tree.locate, paths)]
+    directories = [path if path.is_dir() else path.parent for path in map(work_tree.locate, paths)]
     start = Path(os.path.commonpath(directories)) if directories else here
     top = work_tree.find_root(start) or (here if start.is_relative_to(here) else start)
     return [directory / FILE_NAME for directory in (start, *start.parents) if directory.is_relative_to(top)]

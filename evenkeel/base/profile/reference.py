@@ -38,7 +38,9 @@ def json_schema() -> dict[str, Any]:
     pending = [Profile.__name__]
     for name in pending:
         definitions[name] = _documented(schemas[name], sections[name]) if name in sections else schemas[name]
-        pending += [each for each in dict.fromkeys(_references(definitions[name])) if each not in pending]
+        pending += [
+            referenced for referenced in dict.fromkeys(_references(definitions[name])) if referenced not in pending
+        ]
     root = definitions.pop(Profile.__name__) | {"title": "evenkeel.yaml"}
     return {"$schema": "https://json-schema.org/draft/2020-12/schema", **root, "$defs": definitions}
 
@@ -63,8 +65,8 @@ def _subclasses(parent: type[Section]) -> Iterator[type[Section]]:
 
 
 def _documented(schema: dict[str, Any], section: type[Section]) -> dict[str, Any]:
-    """Return the schema of a section without its derived fields, and with the docstring of each other one."""
-    docstrings = dict(pair for each in reversed(section.__mro__) if issubclass(each, Section) for pair in _docs(each))
+    """Return a section's schema without its derived fields, and with the docstrings added as descriptions."""
+    docstrings = dict(pair for base in reversed(section.__mro__) if issubclass(base, Section) for pair in _docs(base))
     properties = {
         name: _without_nested_default(field) | ({"description": docstrings[name]} if name in docstrings else {})
         for name, field in schema["properties"].items()

@@ -1,4 +1,4 @@
-"""What all parts of a policy have in common."""
+"""The base class of the policy's sections, the error for an invalid policy, and a helper for glob patterns."""
 
 from __future__ import annotations
 

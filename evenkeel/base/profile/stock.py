@@ -1,6 +1,7 @@
-"""Time limits for the recovery steps whose pace Kubernetes' default settings dictate.
+"""Time limits for the recovery steps whose duration is determined by Kubernetes' default settings.
 
-Outages of applications and of the API have no entry here: no default setting makes them necessary.
+This module has no limits for outages of applications or of the API, because no default setting makes such an outage
+unavoidable.
 
 Source: the flag defaults of kube-controller-manager, kube-apiserver and the kubelet, and the measurements in
 docs/explanation/measurements.md.

@@ -1,4 +1,7 @@
-"""The line that accepts a weakness in the baseline. Reports show it, and they may not import the profile."""
+"""Formats the line that a user adds to the baseline to accept a weakness.
+
+This module is not in `evenkeel.base.profile`, because reports show the line and must not import that package.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Codes for the causes of cells. Codes decide and texts explain, so texts are free to edit."""
+"""The codes that identify the cause of a cell in the failure matrix.
+
+Program logic compares these codes and not the explanatory texts, so the texts can be reworded safely.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What an audit could not render or understand."""
+"""Records how much of its input an audit evaluated, and which parts it could not render or read."""
 
 from __future__ import annotations
 

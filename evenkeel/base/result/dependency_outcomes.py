@@ -1,4 +1,4 @@
-"""What a caller did while one of its dependencies was impaired, and afterwards."""
+"""Records how a calling service behaved while one of its dependencies was impaired, and how it recovered."""
 
 from __future__ import annotations
 

@@ -87,13 +87,14 @@ def with_measurements(matrix: Matrix, experiments: Sequence[Experiment]) -> Matr
 
 
 def measured_cell(row: Row, cell: Cell, experiments: Sequence[Experiment], *, current: bool = False) -> Cell:
-    """Return `cell` with the worst measurement in the estimate's place, unless that could hide a worse case.
+    """Return the cell's worst measurement in `experiments`, or its estimate if the measurement is not conclusive.
 
-    A fault hits one target, whereas a cell is the worst case over all targets. The estimate therefore stays if it is
-    worse for another node or zone, or if the experiment may have missed the worst case. Set `current` if the estimate
-    was made right before the last experiment; otherwise earlier faults may have moved pods since.
+    A measurement that is worse than the estimate always replaces it, even if the experiment is in doubt.
 
-    A measurement that is worse than the estimate always replaces it, whatever doubts there are about the experiment.
+    Any other measurement could hide a worse case, because a fault hits one target, whereas a cell describes the worst
+    case over all targets. The estimate therefore stays if it is worse for another node or zone, or if the experiment
+    may have missed the worst case. Set `current` if the estimate was made right before the last experiment. Otherwise,
+    earlier faults may have moved pods since the estimate was made.
     """
     estimate = cell.estimate
     measurement = worst_measurement(row, estimate, experiments)
@@ -101,7 +102,7 @@ def measured_cell(row: Row, cell: Cell, experiments: Sequence[Experiment], *, cu
         return estimate
     if not _shows_more_harm(measurement, estimate):
         *earlier, experiment = experiments[: measurement.experiment_number]
-        pods_moved = not current and any(each.injected for each in earlier)
+        pods_moved = not current and any(previous.injected for previous in earlier)
         starved = experiment.starvation and experiment.verdict is Verdict.UNKNOWN
         if starved or _could_hide_worse_case(estimate, measurement, pods_moved=pods_moved):
             return estimate

@@ -1,4 +1,4 @@
-"""What a run of `evenkeel prove` tested, what it left out, and the weaknesses that it found."""
+"""The result of `evenkeel prove`: the tests that ran, the tests that were left out, and the weaknesses found."""
 
 from __future__ import annotations
 
@@ -172,5 +172,5 @@ class PlanResult(Struct, kw_only=True, frozen=True):
     @property
     def complete(self) -> bool:
         """Whether nothing was left out that the run should have tested, and nothing was left open or broken."""
-        is_missing = any(each.omission in (Omission.REFUSED, Omission.NOT_MEASURED) for each in self.untested)
+        is_missing = any(skipped.omission in (Omission.REFUSED, Omission.NOT_MEASURED) for skipped in self.untested)
         return not is_missing and not self.unconfirmed and not self.left_broken

@@ -1,4 +1,7 @@
-"""Codes for why something is unknown or was not evaluated. Codes decide and texts explain."""
+"""The codes that identify why a result is unknown or was not evaluated.
+
+Program logic compares these codes. The accompanying texts only explain the reason to the user.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which services the faults of a run have tested, and which were only reachable."""
+"""Records for each service whether a run tested it under a fault, only reached it, or did not reach it."""
 
 from __future__ import annotations
 

@@ -1,6 +1,7 @@
-"""How verdicts merge, the verdict of a run as a pure function of its record, and the exit code of every command.
+"""Merges verdicts, computes the verdict of a run, and maps verdicts to the exit codes of all commands.
 
-The record already has the policy applied to its facts: cells have their limit, and findings their waiver.
+A run's verdict depends only on the recorded `Run`. The policy is not needed here, because it has already been applied:
+each cell carries its limit, and each finding carries its waiver.
 """
 
 from __future__ import annotations
@@ -80,7 +81,7 @@ def decide(run: Run, status: int | None = None) -> Summary:
 
 
 def summarize(run: Run, status: int | None = None) -> None:
-    """Set the run's `summary` by `decide`, its `services` and `environments`. Call this after changing its results."""
+    """Recompute the run's `summary`, `services` and `environments` in place. Call this after changing its results."""
     run.summary = decide(run, status)
     run.services = _services(run)
     if run.coverage is not None:
@@ -88,7 +89,9 @@ def summarize(run: Run, status: int | None = None) -> None:
             name=run.cluster.environment,
             gates=run.cluster.gates,
             cluster=run.cluster,
-            verdicts={each.id: each.verdict for each in run.controls if each.verdict is not Verdict.NOT_APPLICABLE},
+            verdicts={
+                control.id: control.verdict for control in run.controls if control.verdict is not Verdict.NOT_APPLICABLE
+            },
             coverage=run.coverage,
             problems=run.problems,
             summary=run.summary,

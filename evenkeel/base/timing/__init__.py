@@ -1,1 +1,5 @@
-"""Clocks, polling and concurrent waiting."""
+"""Helpers for measuring time and for waiting.
+
+`waiting` polls a condition until a timeout, and calls a function for several items in threads. `clock` provides a clock
+that keeps running while the machine is suspended. Read `waiting.py` first.
+"""

@@ -1,4 +1,4 @@
-"""What all steps of obtaining a program share: their error, progress messages, and running other tools."""
+"""Helpers for downloading and building programs: `ArtifactError`, the progress callback's type, and `run_tool`."""
 
 from __future__ import annotations
 

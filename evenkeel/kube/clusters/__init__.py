@@ -1,4 +1,11 @@
-"""Finds cluster providers and opens their clusters: `open_cluster` by provider name, `reopen` from another process."""
+"""Opens clusters through providers, so that the rest of Evenkeel uses one `Cluster` interface for all of them.
+
+`select` turns the command-line options into the name of a provider, and `open_cluster` asks that provider for the
+`Cluster`. `reopen` opens the same cluster from `Cluster.reference()` in another process, for example to roll back a
+fault. `kubeconfig` and `kind` implement the built-in clusters, and `nodes` implements their node operations.
+
+Read `cluster.py` first, and then `provider.py`.
+"""
 
 from __future__ import annotations
 

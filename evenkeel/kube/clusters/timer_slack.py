@@ -1,4 +1,4 @@
-"""Lets nodes that share a machine spend less of its CPUs on timers.
+"""Increases the kernel's timer slack, so that nodes that share a machine use less CPU time for timer wake-ups.
 
 Source: prctl(2), PR_SET_TIMERSLACK; systemd-system.conf(5).
 """

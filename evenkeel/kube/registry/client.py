@@ -98,7 +98,11 @@ def _check(image: str, session: requests.Session, config: DockerConfig, unreacha
 
 
 def _ask(reference: Reference, session: requests.Session, config: DockerConfig) -> ImageAnswer:
-    """HEAD comes first, because registries count a GET against the user's limit of pulls."""
+    """Ask the image's registry whether it has the manifest, and log in if the registry requires that.
+
+    The request is a HEAD, because registries count a GET against the user's pull limit. The manifest is requested with
+    GET only after a 404, to read the error code in the response body.
+    """
     registry = reference.registry
     url = f"https://{registry}/v2/{reference.repository}/manifests/{reference.version}"
     try:
@@ -126,7 +130,7 @@ def _ask(reference: Reference, session: requests.Session, config: DockerConfig) 
         return ImageAnswer(Availability.AVAILABLE)
     if response.status == HTTPStatus.NOT_FOUND:
         errors = _send(session, "GET", url, authorization).body.get("errors")
-        codes = [each.get("code") for each in errors if isinstance(each, dict)] if isinstance(errors, list) else []
+        codes = [error.get("code") for error in errors if isinstance(error, dict)] if isinstance(errors, list) else []
         # Any web server says 404, and some registries hide the repositories that the user may not read.
         if "MANIFEST_UNKNOWN" in codes or ("NAME_UNKNOWN" in codes and sees_everything):
             return ImageAnswer(Availability.GONE, f"{registry} does not have it")

@@ -53,12 +53,15 @@ def mark_additions(policy: Object, spec: Any) -> None:
 
 
 def _kyverno_rule(rule: dict[str, Any], policy: Object) -> Iterator[str]:
+    """Yield an `ADDITION/KIND/NAMESPACE` glob pattern for each addition, kind and namespace of a Kyverno rule."""
     match = unstructured.mapping(rule, "match")
     filters = unstructured.mappings(match, "any") or unstructured.mappings(match, "all") or [match]
     for addition in _additions(rule.get("mutate"), rule.get("generate")):
-        for each in filters:
-            kinds = [kind.rpartition("/")[2] for kind in unstructured.texts(each, "resources.kinds")] or ["*"]
-            namespaces = unstructured.texts(each, "resources.namespaces") or ["*"]
+        for resource_filter in filters:
+            kinds = [kind.rpartition("/")[2] for kind in unstructured.texts(resource_filter, "resources.kinds")] or [
+                "*"
+            ]
+            namespaces = unstructured.texts(resource_filter, "resources.namespaces") or ["*"]
             if policy.kind == "Policy":
                 namespaces = [policy.namespace or "*"]
             yield from (f"{addition}/{kind}/{namespace}" for kind in kinds for namespace in namespaces)
@@ -76,12 +79,16 @@ def _policies(snapshot: Snapshot) -> list[Object]:
 
 
 def policy_that_may_add(snapshot: Snapshot, addition: Addition, kind: str, namespace: str) -> str:
-    """Return `Kind name` of a policy that may apply to workloads of that kind and namespace, or an empty string.
+    """Return `Kind name` of a policy that may make `addition` to workloads of this kind and namespace, or "".
 
-    The result is always empty for a cluster, whose objects show what policies did.
+    The result is always empty for a live cluster, because its objects already include what policies added.
     """
-    candidates = [f"{addition}/{each}/{namespace}" for each in (kind, *_INDIRECT_KINDS)]
+    candidates = [f"{addition}/{matched_kind}/{namespace}" for matched_kind in (kind, *_INDIRECT_KINDS)]
     for policy in () if snapshot.live else snapshot.derive(_policies):
-        if any(fnmatchcase(each, word) for word in policy.annotations[ADDS_ANNOTATION].split() for each in candidates):
+        if any(
+            fnmatchcase(candidate, word)
+            for word in policy.annotations[ADDS_ANNOTATION].split()
+            for candidate in candidates
+        ):
             return f"{policy.kind} {policy.name}"
     return ""

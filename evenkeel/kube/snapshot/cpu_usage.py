@@ -34,7 +34,7 @@ def weekly_peaks(snapshot: Snapshot, connect: Callable[[], Prometheus | None]) -
     Each namespace is one query, which bounds the server's memory. A failure is returned as the `problem`.
     `connect` returns None if no Prometheus is known.
     """
-    workloads = [each for model in (Deployment, StatefulSet) for each in snapshot.objects.get(model, ())]
+    workloads = [workload for model in (Deployment, StatefulSet) for workload in snapshot.objects.get(model, ())]
     namespaces = sorted({workload.namespace for workload in workloads})
 
     def query_all() -> list[list[Usage]]:

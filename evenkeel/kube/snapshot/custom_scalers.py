@@ -48,7 +48,10 @@ def mark_if_it_scales(obj: Object, spec: Any) -> bool:
 
 
 def by_target(snapshot: Snapshot) -> dict[tuple[str, str, str], CustomScaler]:
-    """Return the scalers by the namespace, kind and name of their target. Of several, the lowest minimum counts."""
+    """Return the custom scalers by the namespace, kind and name of the workload that they scale.
+
+    If a workload has several scalers, the one with the lowest minimum is returned.
+    """
     scalers: dict[tuple[str, str, str], CustomScaler] = {}
     for obj in snapshot.other_objects:
         if target := obj.annotations.get(_TARGET_ANNOTATION):
@@ -56,5 +59,5 @@ def by_target(snapshot: Snapshot) -> dict[tuple[str, str, str], CustomScaler]:
             path, _, minimum = obj.annotations.get(_MINIMUM_ANNOTATION, "").partition("=")
             scaler = CustomScaler(obj.reference, path, int(minimum) if minimum.isdecimal() else None)
             key = obj.namespace or "default", kind, name
-            scalers[key] = min(scalers.get(key, scaler), scaler, key=lambda each: each.minimum or 0)
+            scalers[key] = min(scalers.get(key, scaler), scaler, key=lambda candidate: candidate.minimum or 0)
     return scalers

@@ -1,4 +1,4 @@
-"""What a registry has said about an image. A snapshot keeps the answers, so that the model needs no network."""
+"""Records whether a registry has an image. A snapshot stores these answers, so that the model needs no network."""
 
 from __future__ import annotations
 

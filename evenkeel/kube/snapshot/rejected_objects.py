@@ -1,4 +1,8 @@
-"""Keeps the model from relying on an object that the API server would reject."""
+"""Handles manifests that the API server would reject, so that predictions do not rely on them.
+
+Rejected autoscalers and PodDisruptionBudgets are withheld from the model. `doubt` explains which rejected manifest
+makes a prediction uncertain.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Decides what a part of the input that was not rendered, read or decoded could hold."""
+"""Decides whether a part of the input that could not be rendered, read or decoded might contain certain objects.
+
+The decision uses only the kinds and namespaces that the unread part declares.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The CPU usage of workloads, and where it was read."""
+"""The types that hold the CPU usage of workloads and the source from which it was read."""
 
 from __future__ import annotations
 

@@ -52,7 +52,7 @@ def validate(manifest: dict[str, Any]) -> list[FieldError]:
     errors = walk.certain + walk.uncertain
     if _is_created_by_program(decoded):
         errors = [_left_to_program(error) if error.incomplete else error for error in errors]
-    return [each for each in errors if not (each.path.startswith(replaced) and (each.incomplete or each.value))]
+    return [error for error in errors if not (error.path.startswith(replaced) and (error.incomplete or error.value))]
 
 
 def _is_created_by_program(manifest: Part) -> bool:
@@ -67,11 +67,16 @@ def _left_to_program(error: FieldError) -> FieldError:
 
 
 def _replaced_volumes(manifest: Part) -> tuple[str, ...]:
-    """Return the paths of the volumes that a StatefulSet replaces with its claims. They are only decoded."""
+    """Return the field paths of the pod volumes that a StatefulSet replaces with claim templates of the same name.
+
+    `validate` ignores missing fields and invalid values below these paths, because no pod gets these volumes.
+    """
     spec = manifest.get("spec", EMPTY) if manifest["kind"] == "StatefulSet" else EMPTY
     claims = {claim.get("metadata", EMPTY).get("name") for claim in spec.get("volumeClaimTemplates", ())}
     volumes = spec.get("template", EMPTY).get("spec", EMPTY).get("volumes", ())
-    return tuple(f"spec.template.spec.volumes[{i}]." for i, each in enumerate(volumes) if each.get("name") in claims)
+    return tuple(
+        f"spec.template.spec.volumes[{i}]." for i, volume in enumerate(volumes) if volume.get("name") in claims
+    )
 
 
 class _Walk:

@@ -232,7 +232,10 @@ def _priority_class(priority: Part) -> Errors:
 
 
 def _quota(spec: Part) -> Errors:
-    selected = (each.get("scopeName") for each in spec.get("scopeSelector", EMPTY).get("matchExpressions", ()))
+    """Yield an error for each resource in a ResourceQuota's `hard` that one of its scopes does not allow."""
+    selected = (
+        expression.get("scopeName") for expression in spec.get("scopeSelector", EMPTY).get("matchExpressions", ())
+    )
     for scope in sorted(_QUOTA_SCOPES.keys() & {*spec.get("scopes", ()), *selected}):
         for name in spec.get("hard", EMPTY):
             if "/" not in name and "hugepages" not in name and name not in _QUOTA_SCOPES[scope]:

@@ -88,13 +88,14 @@ def _pod_spec(spec: Part) -> Errors:
 
 
 def _pod_resources(spec: Part) -> Errors:
+    """Yield an error for each pod-level request or limit that is too low for the pod's containers."""
     resources = spec.get("resources", EMPTY)
     containers = [container.get("resources", EMPTY) for container in spec.get("containers", ())] if resources else []
     for name, request in amounts(resources, "requests").items():
-        if request < sum(amounts(each, "requests").get(name, 0) for each in containers):
+        if request < sum(amounts(container, "requests").get(name, 0) for container in containers):
             yield FieldError(f"resources.requests.{name}", "is less than the requests of the containers together")
     for name, limit in amounts(resources, "limits").items():
-        if any(amounts(each, "limits").get(name, 0) > limit for each in containers):
+        if any(amounts(container, "limits").get(name, 0) > limit for container in containers):
             yield FieldError(f"resources.limits.{name}", "is less than the limit of a container")
 
 

@@ -1,4 +1,7 @@
-"""Finds a misspelt `apiVersion` or `kind`, with which a built-in object would pass for a custom one, or for no object.
+"""Detects a misspelt `apiVersion` or `kind`.
+
+Without this check, a built-in object with such a mistake would be treated as a custom resource, or would not be
+recognized as a Kubernetes object at all.
 
 Source: Kubernetes documentation, "Objects In Kubernetes", section "Required fields".
 """
@@ -50,7 +53,10 @@ def is_mistaken_for_list(raw: dict[str, Any]) -> bool:
 
 @cache
 def misspelling(version: str, kind: str) -> FieldError | None:
-    """Return the error for a type that the schema lacks, or None if it may be custom, newer or removed."""
+    """Return an error if an `apiVersion` and `kind` that are not in the schema look like a misspelt built-in type.
+
+    Return None if the type may instead be a custom resource, newer than the schema, or removed from Kubernetes.
+    """
     if is_placeholder(version) or is_placeholder(kind):
         return None
     if version in _kinds_by_version():
@@ -61,7 +67,7 @@ def misspelling(version: str, kind: str) -> FieldError | None:
             return FieldError("kind", f"is not a kind of {version}: did you mean {by_lower_case[similar[0]]}?", kind)
         return None if _KIND_NAME.fullmatch(kind) else FieldError("kind", f"is not a kind of {version}", kind)
     group = version.rpartition("/")[0]
-    known_groups = {*_FORMER_GROUPS, *(each.rpartition("/")[0] for each in _kinds_by_version())}
+    known_groups = {*_FORMER_GROUPS, *(api_version.rpartition("/")[0] for api_version in _kinds_by_version())}
     is_custom = "." in group and group == group.strip().lower() and "/" not in group
     if group in known_groups or is_custom or not (served := _versions_of(kind)):
         return None

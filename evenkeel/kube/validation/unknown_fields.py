@@ -1,4 +1,4 @@
-"""Tells a misspelt or misplaced field from one that may be newer than the schema.
+"""Distinguishes a misspelt or misplaced field from a field that may be newer than the bundled schema.
 
 The API server rejects both under strict field validation, which is kubectl's default, and otherwise drops them.
 

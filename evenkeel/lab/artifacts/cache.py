@@ -1,4 +1,7 @@
-"""The part of the cache that `dockersave` imports. Its source is in the key of the images, so an edit rebuilds them."""
+"""Re-exports `sha256_of` for `dockersave`.
+
+The source code of `dockersave` is part of the images' cache key, so changing its import would rebuild the images.
+"""
 
 from evenkeel.kube.artifacts.cache import sha256_of
 

@@ -52,8 +52,8 @@ def create(node: str, weight: int = 1) -> list[Path]:
                 _enable_controllers(parent)
         group.mkdir(parents=True, exist_ok=True)
         if not is_v2():
-            for each in (tree / NAME, group.parent, group):
-                _inherit_cpuset(each)
+            for cgroup in (tree / NAME, group.parent, group):
+                _inherit_cpuset(cgroup)
         _set_cpu_weight(tree / NAME, node, weight)
         procs.append(group / "cgroup.procs")
     return procs

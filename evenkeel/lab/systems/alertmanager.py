@@ -1,4 +1,4 @@
-"""Alertmanager. Every member receives every alert. One notifies, and the next takes over if it does not."""
+"""Deploys Alertmanager. All members receive each alert, and if the first one sends no notification, the next does."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """CloudNativePG, deployed from the release manifest in its source code, with a Cluster of three instances.
 
-The lab knows nothing about its leader: faults find that as they find a user's own database.
+This module defines no way to find the leader. Faults find it in the same way as for a user's own database.
 """
 
 from __future__ import annotations

@@ -1,5 +1,6 @@
-"""An etcd cluster that serves as a service registry, separate from the Kubernetes one. It is queried with JSON over
-HTTP.
+"""An etcd cluster that serves as a service registry.
+
+It is separate from the etcd of Kubernetes, and is queried with JSON over HTTP.
 """
 
 from __future__ import annotations

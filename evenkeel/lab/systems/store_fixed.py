@@ -1,4 +1,7 @@
-"""The sample store with its three weaknesses fixed. It has the same objects, so adding one replaces the other."""
+"""The sample store with its three weaknesses fixed.
+
+Both versions of the store have the same objects, so adding either version replaces the other.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Renders the configuration files of the lab's machines from Jinja templates."""
+"""Renders the configuration files of the lab's machines from the Jinja templates in this directory.
+
+The caller passes the template's variables as keyword arguments. `text` returns one rendered template, and `write`
+renders a whole folder, such as `node`, into a machine's directory. Both functions are in this file.
+"""
 
 from __future__ import annotations
 

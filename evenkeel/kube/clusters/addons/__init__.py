@@ -1,4 +1,8 @@
-"""The manifests that the lab and kind clusters apply in addition to kubeadm's add-ons."""
+"""The manifests that the lab and kind clusters apply in addition to kubeadm's add-ons.
+
+Each add-on is a YAML file in this directory, with placeholders for its images. `manifest`, the only function here,
+fills in the image references and returns text for `kubectl apply`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Keeps the autoscalers of Evenkeel's own cluster from reacting to the clients that measure its faults."""
+"""Pauses the HorizontalPodAutoscalers of a kind cluster that Evenkeel created.
+
+Otherwise the requests that measure a fault could make them add pods, which would change the result.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Compares the memory, the disk and the inotify limits of the container engine's machine with what a cluster needs."""
+"""Checks whether the container engine's host has enough memory, disk space and inotify capacity for a cluster."""
 
 from __future__ import annotations
 

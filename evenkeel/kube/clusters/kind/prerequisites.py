@@ -1,4 +1,7 @@
-"""Keeps the prerequisites of an environment on a further worker, which has no zone and which no fault hits."""
+"""Schedules the pods of an environment's `kind.prerequisites` on an additional worker node.
+
+That node belongs to no zone and no fault targets it, so the prerequisites stay available during the tests.
+"""
 
 from __future__ import annotations
 

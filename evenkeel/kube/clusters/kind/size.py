@@ -1,4 +1,4 @@
-"""How many nodes the cluster has that Evenkeel creates, and which scenarios need more."""
+"""Defines how many nodes a new kind cluster has, and which scenarios can't be tested with that number of nodes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Waits until a new installation has started, and says why a part of it can't."""
+"""Watches the workloads of a newly installed application until they start, and explains why any of them can't."""
 
 from __future__ import annotations
 
@@ -79,26 +79,34 @@ class State:
     autoscalers: Sequence[HorizontalPodAutoscaler] = ()
 
     def __post_init__(self) -> None:
-        for each in (*self.workloads, *self.pods):
-            each.kind = type(each).__name__  # the items of a list have none
+        for obj in (*self.workloads, *self.pods):
+            obj.kind = type(obj).__name__  # the items of a list have none
 
     def pending(self) -> dict[str, Pending]:
         """Return the workloads, and the pods of other owners, that are neither ready nor complete, by reference."""
         pods = [pod for pod in self.pods if not pod.metadata.deletion_timestamp]
-        owned = [(each, [pod for pod in pods if _owns(each, pod)]) for each in self.workloads]
+        owned = [(workload, [pod for pod in pods if _owns(workload, pod)]) for workload in self.workloads]
         known = {pod.key for _, own in owned for pod in own}
-        waiting: list[tuple[Object, list[Pod]]] = [(each, own) for each, own in owned if not self._has_started(each)]
+        waiting: list[tuple[Object, list[Pod]]] = [
+            (workload, own) for workload, own in owned if not self._has_started(workload)
+        ]
         waiting += [(pod, [pod]) for pod in pods if not (pod.key in known or pod.ready or _has_succeeded(pod))]
         return {
-            each.reference: Pending(
-                next((Obstacle(each.reference, *problem) for problem in self._problems(each, own)), None),
+            subject.reference: Pending(
+                next((Obstacle(subject.reference, *problem) for problem in self._problems(subject, own)), None),
                 ready=sum(pod.ready for pod in own),
                 restarts=max((status.restart_count for pod in own for status in _statuses(pod)), default=0),
             )
-            for each, own in waiting
+            for subject, own in waiting
         }
 
     def _has_started(self, workload: Workload) -> bool:
+        """Return whether the workload needs no more waiting.
+
+        A Job must be complete, suspended or owned by a CronJob. A DaemonSet must select a node and have all its pods
+        Ready. Other workloads need as many available pods as their `replicas` and their autoscaler's minimum, unless
+        they are scaled to zero.
+        """
         if isinstance(workload, Job):
             is_scheduled = workload.controller is not None and workload.controller.kind == "CronJob"
             return is_scheduled or bool(workload.spec.suspend) or workload.status.condition_is_true("Complete")
@@ -107,30 +115,34 @@ class State:
         if isinstance(workload, DaemonSet):
             return workload.status.number_ready >= workload.status.desired_number_scheduled > 0
         minimums = (
-            each.min_replicas
-            for each in self.autoscalers
-            if f"{each.target.kind} {each.namespace}/{each.target.name}" == workload.reference
+            autoscaler.min_replicas
+            for autoscaler in self.autoscalers
+            if f"{autoscaler.target.kind} {autoscaler.namespace}/{autoscaler.target.name}" == workload.reference
         )
         replicas = workload.spec.replicas
         return not replicas or workload.status.available_replicas >= max([replicas, *minimums])
 
     def _problems(self, workload: Object, pods: Sequence[Pod]) -> Iterator[tuple[Cause, str]]:
+        """Yield a cause and a message for each problem that keeps the workload or its `pods` from starting."""
         if isinstance(workload, Job) and workload.finished:
             yield Cause.CRASH, "it has failed"
-        for pod in (each for each in pods if not each.ready):
+        for pod in (candidate for candidate in pods if not candidate.ready):
             yield from self._problems_of_pod(pod)
         if isinstance(workload, Deployment) and (failure := workload.status.condition("ReplicaFailure")):
             yield Cause.REJECTED, _short(failure.message)
         if not pods:
-            yield from ((Cause.REJECTED, each) for each in self._warnings(workload.reference, "FailedCreate"))
+            yield from ((Cause.REJECTED, warning) for warning in self._warnings(workload.reference, "FailedCreate"))
         if isinstance(workload, DaemonSet) and not workload.status.desired_number_scheduled:
             yield Cause.UNSCHEDULABLE, "it selects no node"
 
     def _problems_of_pod(self, pod: Pod) -> Iterator[tuple[Cause, str]]:
+        """Yield a cause and a message for each problem with the pod's scheduling, volumes or containers."""
         if not pod.spec.node_name:
             for claim in filter(None, (volume.persistent_volume_claim for volume in pod.spec.volumes or ())):
                 name = f"PersistentVolumeClaim {pod.namespace}/{claim.claim_name}"
-                yield from ((Cause.VOLUME, f"{name}: {each}") for each in self._warnings(name, "ProvisioningFailed"))
+                yield from (
+                    (Cause.VOLUME, f"{name}: {warning}") for warning in self._warnings(name, "ProvisioningFailed")
+                )
             if scheduled := pod.status.condition("PodScheduled"):
                 message = scheduled.message.partition(". ")[0]  # the rest is about preemption
                 yield Cause.VOLUME if "volume" in message.lower() else Cause.UNSCHEDULABLE, _short(message)
@@ -222,20 +234,32 @@ class Watch:
     _started: set[str] = field(default_factory=set)
 
     def update(self, pending: dict[str, Pending], now: float) -> None:
-        """Add an observation from the monotonic time `now`."""
+        """Record the workloads that are still `pending` at the monotonic time `now`.
+
+        An obstacle becomes certain when it has lasted for `CERTAIN_S` and a retry is not expected to remove it. Each
+        certain obstacle is announced once.
+        """
         # Only a first time is progress, or a pod that is Ready between its crashes would be awaited forever.
         started = self.pending.keys() - pending.keys() - self._started
-        grown = {name: each.ready for name, each in pending.items() if each.ready > self._most_ready.get(name, -1)}
+        grown = {
+            name: workload.ready
+            for name, workload in pending.items()
+            if workload.ready > self._most_ready.get(name, -1)
+        }
         if started or grown:
             self._progressed, self._at_progress = now, pending
         self._started |= started
         self._most_ready |= grown
         self.pending, self._stalled_s = pending, now - self._progressed
-        seen = {(name, each.obstacle.cause): each.obstacle for name, each in pending.items() if each.obstacle}
+        seen = {
+            (name, workload.obstacle.cause): workload.obstacle
+            for name, workload in pending.items()
+            if workload.obstacle
+        }
         self._since = {key: self._since.get(key, now) for key in seen}
         lasting = [key for key, since in self._since.items() if now - since >= CERTAIN_S and not self._may_retry(*key)]
         self.certain = {name: seen[name, cause] for name, cause in lasting}
-        for key in (each for each in lasting if each not in self._announced):
+        for key in (problem for problem in lasting if problem not in self._announced):
             self.announce(seen[key])
         self._announced.update(lasting)
 
@@ -254,4 +278,4 @@ class Watch:
     def obstacles(self) -> list[Obstacle]:
         """Return one obstacle for each workload that is pending."""
         detail = f"it is not ready after {self._stalled_s:.0f} s without progress"
-        return [each.obstacle or Obstacle(name, Cause.NOT_READY, detail) for name, each in self.pending.items()]
+        return [workload.obstacle or Obstacle(name, Cause.NOT_READY, detail) for name, workload in self.pending.items()]

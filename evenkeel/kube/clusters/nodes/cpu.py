@@ -1,4 +1,7 @@
-"""Reads CPU counters through nodes that are containers, whose machine may be a VM of the container engine."""
+"""Reads the CPU counters of the host that runs container nodes.
+
+The counters are read from inside a node, because the host may be the container engine's VM and not this machine.
+"""
 
 from __future__ import annotations
 

@@ -42,7 +42,7 @@ def freeze_script(name: str, container_ids: Sequence[str]) -> str:
     A search records all processes before it stops any. A parent such as `su` stops itself when it finds its child
     stopped, and would then look like a process that somebody else has stopped, which the rollback leaves alone.
     """
-    patterns = " ".join(f"-e {shlex.quote(each)}" for each in container_ids)
+    patterns = " ".join(f"-e {shlex.quote(container_id)}" for container_id in container_ids)
     return f"""\
 {INSPECT_SCRIPT}record={_record(name)}
 for id in {shlex.join(container_ids)}; do

@@ -174,7 +174,12 @@ def reset_script(pods: Mapping[str, Groups], tag: str) -> str:
             rules = [*_counting_rules(number), *attempts, "meta l4proto tcp reject with tcp reset"]
             commands += [f"flush chain {_edge_table(tag)} group{number}"]
             commands += [f"add rule {_edge_table(tag)} group{number} {rule}" for rule in rules]
-        peers = {_socket_address(each) for group in groups.values() for each in group if each.protocol == "tcp"}
+        peers = {
+            _socket_address(destination)
+            for group in groups.values()
+            for destination in group
+            if destination.protocol == "tcp"
+        }
         selected = " or ".join(f"dst {peer}" for peer in sorted(peers))
         kill = f"; $enter ss --kill -tn '{selected}' > /dev/null 2>&1" if peers else ""
         scripts[uid] = f"$enter nft '{'; '.join(commands)}' 2> /dev/null{kill}"
@@ -247,10 +252,10 @@ done
 
 
 def state_script(pods: Mapping[str, Groups], tag: str) -> str:
-    """Return the script that prints what `parse_states` reads."""
+    """Return the script that prints each pod's nftables table and TCP connections, as input for `parse_states`."""
     scripts = {}
     for uid, groups in pods.items():
-        ports = sorted({each.port for group in groups.values() for each in group})
+        ports = sorted({destination.port for group in groups.values() for destination in group})
         selected = " or ".join(f"dport = :{port}" for port in ports)
         scripts[uid] = f"{_list_table(uid, tag)}; $enter ss -tan '{selected}'"
     return _in_pods(scripts, required=False)
@@ -302,12 +307,21 @@ def _chain(name: str, rules: Sequence[str]) -> str:
 
 
 def _table_script(groups: Groups, chains: str, tag: str) -> str:
+    """Return the script that creates a fault's nftables table in a pod.
+
+    The table has counters and address sets for each group of destinations. An outgoing packet for group N jumps to the
+    chain `groupN`, which the caller defines in `chains`.
+    """
     content = ""
     for number, destinations in groups.items():
         content += f"  counter hit{number} {{ }}\n  counter new{number} {{ }}\n"
         for version, family in _FAMILIES.items():
-            members = [each for each in destinations if ipaddress.ip_address(each.address).version == version]
-            elements = ", ".join(f"{each.address} . {each.protocol} . {each.port}" for each in members)
+            members = [
+                destination
+                for destination in destinations
+                if ipaddress.ip_address(destination.address).version == version
+            ]
+            elements = ", ".join(f"{member.address} . {member.protocol} . {member.port}" for member in members)
             content += f"  set {family}_{number} {{\n    type ipv{version}_addr . inet_proto . inet_service\n"
             content += f"    elements = {{ {elements} }}\n  }}\n" if elements else "  }\n"
     jumps = [f"{match} jump group{number}" for number in groups for match in _matches(number, "d")]

@@ -1,4 +1,6 @@
-"""Lists the processes of a container from its node, with what each does about signals, and signals one of them.
+"""Lists a container's processes and how each handles signals, and sends a signal to one of them.
+
+The scripts run on the container's node.
 
 Source: signal(7), pid_namespaces(7) and proc_pid_status(5).
 """

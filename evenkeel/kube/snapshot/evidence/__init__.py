@@ -1,6 +1,8 @@
-"""Evidence from a live cluster that API objects don't hold, collected when a control needs it or a snapshot is saved.
+"""Collects evidence from a live cluster: facts that no API object holds, such as the status of etcd.
 
-To add a kind of evidence, write a function from a client to JSON-compatible data and list it in `COLLECTORS`.
+A collector runs when a control first calls `Snapshot.evidence` with its name, or when a snapshot is saved. It takes a
+client and returns JSON-compatible data, or raises `Unreadable`. To add a kind of evidence, write such a function and
+list it in `COLLECTORS`. Read `collect` below first, and then `anonymous.py` as a short example.
 """
 
 from __future__ import annotations

@@ -50,17 +50,18 @@ def claim_of(workload: Workload, volume: Volume) -> PersistentVolumeClaim | None
 
 
 def claims(workload: Workload) -> list[PersistentVolumeClaim]:
-    """Return a StatefulSet's claim templates, and the claims that the volumes name, as far as they were read."""
+    """Return a StatefulSet's claim templates, and the claims in the snapshot that the workload's volumes refer to."""
     owner = workload.object
     templates = owner.spec.volume_claim_templates if isinstance(owner, StatefulSet) else None
-    return [*(templates or ()), *filter(None, (claim_of(workload, each) for each in workload.spec.volumes or ()))]
+    return [*(templates or ()), *filter(None, (claim_of(workload, volume) for volume in workload.spec.volumes or ()))]
 
 
 def node_data_path(workload: Workload, volume: Volume) -> str:
-    """Return the directory behind the volume if each node has its own, and otherwise an empty string.
+    """Return the volume's host directory if its content differs from node to node, and otherwise an empty string.
 
-    That is so for a hostPath, and for a claim of a hostPath PersistentVolume that no affinity ties to one node. A
-    hostPath that the workload only reads, and that a DaemonSet fills on each of its nodes, is the same on all of them.
+    The content differs for a hostPath volume, and for a claim of a hostPath PersistentVolume without node affinity. The
+    exception is a hostPath that the workload only reads and that a DaemonSet fills on all of the workload's nodes. If a
+    claim could bind to several such PersistentVolumes, the result is a description instead of a path.
     """
     claim = claim_of(workload, volume)
     if claim is None:
@@ -72,10 +73,14 @@ def node_data_path(workload: Workload, volume: Volume) -> str:
         else:
             storage_class = claim.spec.storage_class_name or ""
             volumes = workload.snapshot.list_objects(PersistentVolume)
-            candidates = [each for each in volumes if (each.spec.storage_class_name or "") == storage_class]
+            candidates = [
+                persistent for persistent in volumes if (persistent.spec.storage_class_name or "") == storage_class
+            ]
         paths = [
-            each.spec.host_path.path if each and each.spec.host_path and not each.spec.node_affinity else ""
-            for each in candidates
+            candidate.spec.host_path.path
+            if candidate and candidate.spec.host_path and not candidate.spec.node_affinity
+            else ""
+            for candidate in candidates
         ]
         if paths and all(paths):
             return paths[0] if len(paths) == 1 else f"the hostPath of claim {claim.name}"
@@ -111,16 +116,22 @@ def _host_writers(snapshot: Snapshot) -> list[tuple[Workload, str]]:
 
 
 def _runs_on_all_nodes_of(agent: Workload, workload: Workload) -> bool:
-    """Return whether a DaemonSet has no limit on its nodes that the workload lacks, and tolerates the same taints."""
+    """Return whether the DaemonSet `agent` can run on every node on which `workload` can run.
+
+    The agent must have no node selector or required node affinity that the workload lacks, and must have the workload's
+    tolerations, apart from those for node failures.
+    """
     own, other = agent.spec, workload.spec
     tolerations = own.tolerations or ()
-    tolerates_all = any(not each.key and not each.effect and each.operator == "Exists" for each in tolerations)
-    needed = (each for each in other.tolerations or () if each.key not in NODE_FAILURE_TAINTS)
+    tolerates_all = any(
+        not toleration.key and not toleration.effect and toleration.operator == "Exists" for toleration in tolerations
+    )
+    needed = (toleration for toleration in other.tolerations or () if toleration.key not in NODE_FAILURE_TAINTS)
     selector = {"kubernetes.io/os": "linux"} | dict(other.node_selector or {})
     return (
         (own.node_selector or {}).items() <= selector.items()
         and _required_nodes(agent) in (None, _required_nodes(workload))
-        and (tolerates_all or all(each in tolerations for each in needed))
+        and (tolerates_all or all(toleration in tolerations for toleration in needed))
     )
 
 

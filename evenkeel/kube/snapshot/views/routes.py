@@ -73,8 +73,10 @@ def targets_of(route: Ingress | Route) -> Iterator[RouteTarget]:
     hosts = ",".join(route.spec.hostnames or ())
     for rule_path, rule in with_field_paths("spec.rules", route.spec.rules):
         paths = ",".join(match.path.value for match in rule.matches or () if match.path is not None)
-        may_answer = any(each.type in ("RequestRedirect", "ExtensionRef") for each in rule.filters or ())
-        is_dead_end = not may_answer and not any(each.weight for each in rule.backend_refs or ())
+        may_answer = any(
+            route_filter.type in ("RequestRedirect", "ExtensionRef") for route_filter in rule.filters or ()
+        )
+        is_dead_end = not may_answer and not any(backend.weight for backend in rule.backend_refs or ())
         for path, reference in _backends(rule, rule_path):
             if reference.kind == "Service" and reference.group in ("", "core"):
                 key = reference.namespace or route.namespace, reference.name
@@ -83,9 +85,13 @@ def targets_of(route: Ingress | Route) -> Iterator[RouteTarget]:
 
 
 def _ingress_targets(ingress: Ingress) -> Iterator[RouteTarget]:
+    """Yield a target for each Service backend of the Ingress, with the host and path that lead to it."""
     matches = [("", "")] if ingress.spec.default_backend is not None else []
     matches += [
-        (rule.host, each.path) for rule in ingress.spec.rules or () if rule.http for each in rule.http.paths or ()
+        (rule.host, http_path.path)
+        for rule in ingress.spec.rules or ()
+        if rule.http
+        for http_path in rule.http.paths or ()
     ]
     for (path, backend), match in zip(ingress.backends, matches, strict=True):
         service = backend.service

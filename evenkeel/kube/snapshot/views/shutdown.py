@@ -109,7 +109,9 @@ def hook_problem(container: Container) -> str:
     subject = f"the preStop hook of {container.name}"
     if len(executable.split()) > 1:
         return f"{subject} names no program, because its first item includes arguments"
-    is_mounted = any(executable.startswith(f"{each.mount_path.rstrip('/')}/") for each in container.volume_mounts or ())
+    is_mounted = any(
+        executable.startswith(f"{mount.mount_path.rstrip('/')}/") for mount in container.volume_mounts or ()
+    )
     if program in (*SHELLS, "sleep") and _IMAGE_WITHOUT_SHELL.search(container.image) and not is_mounted:
         return f"{subject} needs {program}, which a distroless image lacks"
     may_lack_bash = _IMAGE_WITHOUT_BASH.search(container.image) and not is_mounted

@@ -55,10 +55,14 @@ def may_be_injected_port(snapshot: Snapshot, namespaces: Collection[str] | None,
 
 
 def _namespaces_with_injection(snapshot: Snapshot) -> set[str]:
-    marked = [(each.name, each.labels | each.annotations) for each in snapshot.list_objects(Namespace)]
+    """Return the namespaces in which the Namespace object or a workload's pod template asks for sidecar injection."""
+    marked = [
+        (namespace.name, namespace.labels | namespace.annotations) for namespace in snapshot.list_objects(Namespace)
+    ]
     workloads = snapshot.derive(all_workloads)
     marked += [
-        (each.namespace, {**each.pod_labels, **(each.template.metadata.annotations or {})}) for each in workloads
+        (workload.namespace, {**workload.pod_labels, **(workload.template.metadata.annotations or {})})
+        for workload in workloads
     ]
     return {namespace for namespace, marks in marked if _asks_for_injection(marks)}
 

@@ -47,18 +47,23 @@ def memory_usage(snapshot: Snapshot) -> dict[tuple[str, str], float]:
 
 
 def _memory_readings(snapshot: Snapshot) -> Iterator[tuple[indexes.OwnerKey, str, str | int | float]]:
+    """Yield (workload key, container name, memory quantity) from pod metrics and from the status of autoscalers."""
     by_pod = {metrics.key: metrics for metrics in snapshot.objects.get(PodMetrics, ())}
     for owner in snapshot.derive(indexes.pods_by_owner) if by_pod else ():
         for pod in _ready_pods(snapshot, owner):
             if isinstance(metrics := by_pod.get(pod.key), PodMetrics):
-                yield from ((owner, each.name, each.usage.memory) for each in metrics.containers or ())
+                yield from ((owner, container.name, container.usage.memory) for container in metrics.containers or ())
     for scaler in snapshot.objects.get(HorizontalPodAutoscaler, ()):
         if not isinstance(scaler, HorizontalPodAutoscaler):
             continue
         owner = scaler.namespace, scaler.target.kind, scaler.target.name
-        for resource in (each.resource or each.container_resource for each in scaler.status.current_metrics or ()):
+        for resource in (
+            metric.resource or metric.container_resource for metric in scaler.status.current_metrics or ()
+        ):
             if resource is not None and resource.name == "memory" and resource.current.average_value:
-                names = {each.name for pod in _ready_pods(snapshot, owner) for each in pod.spec.running_containers}
+                names = {
+                    container.name for pod in _ready_pods(snapshot, owner) for container in pod.spec.running_containers
+                }
                 if resource.container or len(names) == 1:
                     yield owner, resource.container or names.pop(), resource.current.average_value
 
@@ -77,11 +82,17 @@ def millicores(value: str | int | float | None) -> float:
 
 
 def cpu_request(spec: PodSpec, container: str) -> float:
-    """Return the millicores that a container or the `WHOLE_POD` requests. It is 0 if one of them requests none."""
+    """Return the CPU request in millicores of the named container, or of the pod if `container` is `WHOLE_POD`.
+
+    A container without a request counts with its limit. Unless the pod has a pod-level request, its request is the sum
+    over its containers, or 0 if any container has neither a request nor a limit.
+    """
     if container == WHOLE_POD and (shared := millicores((spec.resources.requests or {}).get("cpu"))):
         return shared
-    resources = (each.resources for each in spec.running_containers if container in (WHOLE_POD, each.name))
-    amounts = [millicores({**(each.limits or {}), **(each.requests or {})}.get("cpu")) for each in resources]
+    resources = (running.resources for running in spec.running_containers if container in (WHOLE_POD, running.name))
+    amounts = [
+        millicores({**(settings.limits or {}), **(settings.requests or {})}.get("cpu")) for settings in resources
+    ]
     return sum(amounts) if all(amounts) else 0.0
 
 
@@ -89,8 +100,8 @@ def cpu_limit(spec: PodSpec, container: str) -> float:
     """Return the millicores that a container or the `WHOLE_POD` may use, or 0 if there is no limit."""
     if container == WHOLE_POD and (shared := millicores((spec.resources.limits or {}).get("cpu"))):
         return shared
-    resources = (each.resources for each in spec.running_containers if container in (WHOLE_POD, each.name))
-    amounts = [millicores((each.limits or {}).get("cpu")) for each in resources]
+    resources = (running.resources for running in spec.running_containers if container in (WHOLE_POD, running.name))
+    amounts = [millicores((settings.limits or {}).get("cpu")) for settings in resources]
     return sum(amounts) if all(amounts) else 0.0
 
 
@@ -132,10 +143,14 @@ def _from_autoscalers(snapshot: Snapshot) -> Iterator[Usage]:
 
 
 def _current_cpu(scaler: HorizontalPodAutoscaler) -> dict[str, MetricValue]:
-    """Return the values for the whole pod, or else those for single containers."""
+    """Return the CPU usage in the autoscaler's status, under `WHOLE_POD` if available, or else by container name."""
     status = scaler.status
     if status.current_cpu_utilization is not None:
         return {WHOLE_POD: MetricValue(average_utilization=status.current_cpu_utilization)}
     resources = (metric.resource or metric.container_resource for metric in status.current_metrics or ())
-    values = {each.container: each.current for each in resources if each is not None and each.name == "cpu"}
+    values = {
+        resource.container: resource.current
+        for resource in resources
+        if resource is not None and resource.name == "cpu"
+    }
     return {WHOLE_POD: values[WHOLE_POD]} if WHOLE_POD in values else values
