@@ -1,4 +1,7 @@
-"""Gives controls the public API, whether or not the project has enabled it or has a fixture `chaos` of its own."""
+"""The pytest plugin that provides the fixture `chaos` to controls, so that they can use the public API.
+
+A control gets this fixture even if the project has not enabled the public API, or defines its own fixture `chaos`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Sets the policy's `addresses` before pytest imports a conftest.py, which may read them at once."""
+"""Exports the policy's `addresses` as environment variables before pytest imports any conftest.py.
+
+This can't wait for a fixture, because a conftest.py may read the variables while it is being imported.
+"""
 
 from __future__ import annotations
 

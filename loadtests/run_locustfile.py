@@ -1,11 +1,13 @@
 """Runs a locustfile, with a given number of users or with one of our load shapes, and records every request.
 
 `evenkeel.chaos.clients.traffic.locustfile` starts this script, with its settings as JSON in $EVENKEEL_LOCUST_CONFIG.
-The records go to an inherited file, one JSON array a line; `evenkeel.chaos.clients.traffic.recording` describes them.
-Of an error only the type and the status are recorded, because its message may quote a URL or a response.
+The script writes the records to an inherited file, one JSON array per line, in the format that
+`evenkeel.chaos.clients.traffic.recording` describes. For an error, only its type and status are recorded, because its
+message may quote a URL or a response.
 
-Two bytes on its standard input are a new number of users, and the process kills its group when that is closed.
-It imports nothing from `loadtests`, because the user's repository may have a package of that name.
+The parent process changes the number of users by writing the number to standard input, as two bytes. When standard
+input is closed, the script kills its process group. The script imports nothing from `loadtests`, because the user's
+repository may have a package of that name.
 """
 
 from __future__ import annotations

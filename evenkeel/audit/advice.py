@@ -1,7 +1,8 @@
 """Decides which findings count as failures, and their severity.
 
-A finding counts if it is `broken`: something does not work now, or a way to recover is disabled. It also counts if it
-causes an outage in a scenario that must be survived, or if its control does not give advice. All others are advice.
+A finding counts as a failure if it is marked `broken`: something does not work now, or a way to recover is disabled. It
+also counts if it causes an outage in a scenario that the service must survive, or if its control is not marked as
+`advice`. Every other finding is advice, which is reported but does not fail the run.
 """
 
 from __future__ import annotations

@@ -1,6 +1,8 @@
-"""The cluster of a pytest run. It is chosen once, and whatever suggests that the project means another is an error.
+"""Chooses the cluster of a pytest run once, and stops the run if the project seems to mean a different cluster.
 
-An option under its full name, such as `--evenkeel-context`, says which cluster is Evenkeel's in a project with several.
+Signs of that are an option of the project or of another plugin that names another cluster, a kubeconfig that changes
+during the run, and a Kubernetes client that is configured for another server. A project that uses several clusters can
+say which is Evenkeel's by giving an option under its full name, such as `--evenkeel-context`.
 """
 
 from __future__ import annotations
@@ -63,13 +65,17 @@ def _counterpart(config: pytest.Config, foreign: str) -> str | None:
 
 
 def _check_option(config: pytest.Config, name: str, foreign: str, value: object, *, given: bool) -> None:
+    """Raise `pytest.UsageError` if the `value` of a `foreign` option contradicts Evenkeel's option `name`.
+
+    The foreign option belongs to the project or to another plugin. `given` is false if `value` is only its default.
+    """
     is_target = name in _TARGET_NAMES
     default_counts = is_target and config.getoption("evenkeel_allow_disruption") and foreign not in _UNUSED_DEFAULTS
     if not (value and (given or default_counts)) or _is_explicit(config, name):
         return
     if isinstance(value, int) and isinstance(OPTIONS[name].default, str):
         return  # a switch or a count, such as --keep-cluster, names nothing
-    if not all(_agrees(config, name, each) for each in (value if isinstance(value, list) else [value])):
+    if not all(_agrees(config, name, item) for item in (value if isinstance(value, list) else [value])):
         ours = full_flag(name) + ("" if OPTIONS[name].default is False else "=VALUE")
         raise pytest.UsageError(
             f"{'the target' if is_target else 'an option'} is ambiguous: {foreign} belongs to the project or to "

@@ -1,4 +1,4 @@
-"""How a control reports on each object that it checks."""
+"""Defines `Expect`, with which a control checks objects and collects a `Finding` for each object that fails."""
 
 from __future__ import annotations
 

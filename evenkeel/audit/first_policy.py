@@ -1,4 +1,4 @@
-"""Drafts the `evenkeel.yaml` that `evenkeel init` writes. Each guess in it is a proposal with its reason."""
+"""Drafts the `evenkeel.yaml` that `evenkeel init` writes. Guessed settings are marked as proposed, with a reason."""
 
 from __future__ import annotations
 
@@ -66,15 +66,19 @@ def active(proposals: Sequence[Proposal]) -> list[Proposal]:
 def draft_policy(
     snapshots: Sequence[Snapshot], profile: Profile, report_only: Sequence[ReportOnlyProposal], chosen_profile: str
 ) -> Draft:
-    """Return the proposals for the `snapshots` of the environments that are to gate."""
+    """Return a draft of the policy, with proposals from the `snapshots` of the environments that can fail the audit."""
     workloads = [_workloads(snapshot) for snapshot in snapshots]
     best_effort = _agreed([propose_best_effort(state, profile) for state in snapshots], workloads)
     single_pods = _agreed([propose_single_pods(state, profile) for state in snapshots], workloads)
-    single_pods = [each for each in single_pods if each.workload not in {other.workload for other in best_effort}]
-    keys = Counter(key for own in workloads for each in own for key in each.labels if _OWNER_KEY.fullmatch(key))
+    single_pods = [
+        proposal for proposal in single_pods if proposal.workload not in {other.workload for other in best_effort}
+    ]
+    keys = Counter(key for own in workloads for workload in own for key in workload.labels if _OWNER_KEY.fullmatch(key))
     owner_label = max(sorted(keys), key=keys.__getitem__, default="")
     soft = {
-        (each.caller, each.service): each for state in snapshots for each in propose_soft_dependencies(state, profile)
+        (dependency.caller, dependency.service): dependency
+        for state in snapshots
+        for dependency in propose_soft_dependencies(state, profile)
     }
     return Draft(
         profile.recovery_budget_s,
@@ -88,12 +92,20 @@ def draft_policy(
 
 
 def _agreed(by_environment: Sequence[Sequence[Proposal]], workloads: Sequence[Sequence[Workload]]) -> list[Proposal]:
-    """A tier applies to all environments, so one in which a workload looks important speaks against the guess."""
+    """Merge the proposals of all environments into one for each workload, sorted by workload.
+
+    A tier applies to all environments. So if any environment has the workload without an active proposal for it, the
+    workload may be important there, and the merged proposal is marked as `exposed`.
+    """
     important: set[str] = set()
     for proposals, own in zip(by_environment, workloads, strict=True):
-        important |= {"/".join(each.key) for each in own} - {each.workload for each in active(proposals)}
-    proposed = {each.workload: each for proposals in by_environment for each in proposals}
-    return [replace(each, exposed=each.exposed or name in important) for name, each in sorted(proposed.items())]
+        important |= {"/".join(workload.key) for workload in own} - {
+            proposal.workload for proposal in active(proposals)
+        }
+    proposed = {proposal.workload: proposal for proposals in by_environment for proposal in proposals}
+    return [
+        replace(proposal, exposed=proposal.exposed or name in important) for name, proposal in sorted(proposed.items())
+    ]
 
 
 def _workloads(snapshot: Snapshot) -> Sequence[Workload]:
@@ -116,7 +128,7 @@ def render(draft: Draft) -> str:
         ],
     ]
     return "\n".join(
-        [_INTRODUCTION.format(limit_s=draft.limit_s), *("\n".join([*each, ""]) for each in sections if each)]
+        [_INTRODUCTION.format(limit_s=draft.limit_s), *("\n".join([*section, ""]) for section in sections if section)]
     )
 
 
@@ -176,9 +188,12 @@ def _match_lines(proposals: Sequence[Proposal]) -> Iterator[str]:
 def _dependency_lines(draft: Draft) -> Iterator[str]:
     if draft.soft_dependencies:
         yield "dependencies:  # soft: the caller keeps serving without it"
-    for caller, proposals in groupby(draft.soft_dependencies, key=lambda each: each.caller):
+    for caller, proposals in groupby(draft.soft_dependencies, key=lambda dependency: dependency.caller):
         yield f"  {_scalar(caller)}:"
-        yield from (f"    {_scalar(each.service)}: soft  # proposed: {one_line(each.reason)}" for each in proposals)
+        yield from (
+            f"    {_scalar(dependency.service)}: soft  # proposed: {one_line(dependency.reason)}"
+            for dependency in proposals
+        )
 
 
 def _scalar(text: str) -> str:

@@ -1,7 +1,8 @@
 """Keeps the fixtures of controls apart from those of a project and of other plugins.
 
-Each is defined under its full name, such as `evenkeel_snapshot`. As an argument of a control, the short name `snapshot`
-always means that fixture. In other tests and in fixtures, it does so only if nobody else defines the name.
+Each fixture is defined under a full name, such as `evenkeel_snapshot`. In the arguments of a control, the short name
+`snapshot` always means Evenkeel's fixture. In other tests and in fixtures, the short name means Evenkeel's fixture only
+if neither the project nor another plugin defines that name.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Describes an input and its profile for run.json."""
+"""Builds the header of run.json, which describes the audited input and the profile that was applied to it."""
 
 from __future__ import annotations
 

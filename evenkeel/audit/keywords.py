@@ -1,4 +1,7 @@
-"""The keywords that controls search for. A saved snapshot keeps them in free text and redacts all other words."""
+"""The keywords that controls search for in free text.
+
+When a snapshot is saved, these keywords are kept in its free text, and all other words are redacted.
+"""
 
 from __future__ import annotations
 

@@ -62,12 +62,12 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 
 
 def _with_fix_estimates(config: pytest.Config, snapshot: Snapshot) -> Matrix:
-    """Return the final matrix with what its patches achieve. After an error it is unchanged, and promises nothing."""
+    """Return the final matrix with estimates of what its patches would achieve, or unchanged if estimating fails."""
     audit = get_session(config)
     waived = {
-        (each.control.id, finding.object)
-        for each in audit.outcomes
-        for finding in (*each.findings, *each.outside_part)
+        (outcome.control.id, finding.object)
+        for outcome in audit.outcomes
+        for finding in (*outcome.findings, *outcome.outside_part)
         if finding.waiver
     }
     try:

@@ -1,4 +1,4 @@
-"""Opens what a command evaluates: a cluster, a saved snapshot, a dump or manifests, with its policy."""
+"""Opens the input of a command (a cluster, a saved snapshot, a dump or manifests) and loads its policy."""
 
 from __future__ import annotations
 
@@ -169,13 +169,13 @@ class Input:
         baseline_path = Path(self.profile.baseline)
         counts = unreadable_files(self.environment, baseline_path)
         accepted = {file for file, count in counts.items() if self.waivers.debt.covers_file(file, count)}
-        return [each for each in self.problems() if _from_baseline(each.file, baseline_path) not in accepted]
+        return [problem for problem in self.problems() if _from_baseline(problem.file, baseline_path) not in accepted]
 
     def policy_scope(self) -> PolicyScope:
-        """Return what the selectors of the policy are compared with. It raises like `snapshot`."""
+        """Return the snapshots that the policy's selectors are matched against. It may raise what `snapshot` raises."""
         environment = self.environment
         snapshots = environment.siblings if environment is not None and environment.siblings else {"": self.snapshot()}
-        is_incomplete = any(each.gaps or each.problems for each in snapshots.values())
+        is_incomplete = any(snapshot.gaps or snapshot.problems for snapshot in snapshots.values())
         is_incomplete |= environment is not None and not self.profile.environments.keys() <= snapshots.keys()
         return PolicyScope(
             snapshots,
@@ -375,9 +375,11 @@ def _with_image_answers(snapshot: Snapshot, profile: Profile) -> Snapshot:
 
     images: set[str] = set()
     with suppress(Unreadable):  # the controls report it
-        workloads = (each for each in Workloads(snapshot, profile).all() if each.kind != "Job")
-        containers = (container for each in workloads for _, container in each.spec.all_containers)
-        images = {each.image for each in containers if each.image and each.image_pull_policy != "Never"}
+        workloads = (workload for workload in Workloads(snapshot, profile).all() if workload.kind != "Job")
+        containers = (container for workload in workloads for _, container in workload.spec.all_containers)
+        images = {
+            container.image for container in containers if container.image and container.image_pull_policy != "Never"
+        }
     checked = snapshot.with_objects(snapshot.objects, evidence=True)
     checked.image_answers = check_images(images)
     return checked

@@ -113,4 +113,4 @@ LOCUST_OPTIONS = ("locustfile", "locust_host", "locust_users")
 
 def value_of(arguments: Sequence[str], option: str) -> str:
     """Return the value of an option among arguments of the form `--name=value`, or an empty string."""
-    return next((each.partition("=")[2] for each in arguments if each.startswith(f"{option}=")), "")
+    return next((argument.partition("=")[2] for argument in arguments if argument.startswith(f"{option}=")), "")

@@ -1,7 +1,7 @@
-"""Narrows an audit to the part of some owners or of one namespace (`--owner`, `--namespace`).
+"""Narrows an audit to the objects of some owners or of one namespace (`--owner`, `--namespace`).
 
-The whole input is still modelled. Something is left out only if it is known to be outside the part, so what can't be
-attributed, such as unread input, counts for every part.
+The selected objects are called the part. The whole input is still modelled, and a result is left out only if it is
+known to be outside the part. A result with no known owner or namespace, such as unread input, counts for every part.
 """
 
 from __future__ import annotations
@@ -28,18 +28,16 @@ _REFERENCE = re.compile(r"(?P<kind>\S+) (?:(?P<namespace>[a-z0-9-]+)/)?(?P<name>
 def mismatch(part: Part, snapshots: Sequence[Snapshot], owner_label: str) -> str:
     """Return an error message if an owner or the namespace of `part` matches no object; otherwise an empty string."""
     ownerships = [(snapshot, Ownership(snapshot, owner_label)) for snapshot in snapshots]
-    objects = [(each, ownership) for snapshot, ownership in ownerships for each in _objects(snapshot)]
+    objects = [(obj, ownership) for snapshot, ownership in ownerships for obj in _objects(snapshot)]
     is_incomplete = any(snapshot.gaps or snapshot.problems for snapshot in snapshots)
     doubt = "; some input was not read, which an audit without this option shows" if is_incomplete else ""
     if part.namespace:
-        namespaces = {each.namespace for each, _ in objects} - {""}
+        namespaces = {obj.namespace for obj, _ in objects} - {""}
         if part.namespace not in namespaces:
             hint = did_you_mean(part.namespace, namespaces)
             return one_line(f"--namespace {part.namespace}: the input has no objects in this namespace{hint}{doubt}")
-        objects = [
-            (each, ownership) for each, ownership in objects if each.unplaced or each.namespace == part.namespace
-        ]
-    owners = {ownership.of(each) or NO_OWNER for each, ownership in objects}
+        objects = [(obj, ownership) for obj, ownership in objects if obj.unplaced or obj.namespace == part.namespace]
+    owners = {ownership.of(obj) or NO_OWNER for obj, ownership in objects}
     for name in part.owners:
         if name not in owners:
             place = f" in namespace {part.namespace}" if part.namespace else ""
@@ -50,7 +48,7 @@ def mismatch(part: Part, snapshots: Sequence[Snapshot], owner_label: str) -> str
 
 
 def _objects(snapshot: Snapshot) -> Iterator[Object]:
-    return (each for group in (*snapshot.objects.values(), snapshot.other_objects) for each in group)
+    return (obj for group in (*snapshot.objects.values(), snapshot.other_objects) for obj in group)
 
 
 class Narrowing:
@@ -60,9 +58,9 @@ class Narrowing:
         self.part = part
         self._owners = {"" if name == NO_OWNER else name for name in part.owners}
         self._ownership = Ownership(snapshot, owner_label)
-        self._objects = {each.reference: each for each in _objects(snapshot)}
+        self._objects = {obj.reference: obj for obj in _objects(snapshot)}
         self._with_own_objects = {  # namespaces
-            each.namespace for each in self._objects.values() if self._ownership.of(each) in self._owners
+            obj.namespace for obj in self._objects.values() if self._ownership.of(obj) in self._owners
         }
         self._rows_by_object: dict[str, list[Row]] = defaultdict(list)
         for row in rows:

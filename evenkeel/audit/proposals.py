@@ -1,6 +1,6 @@
 """Guesses from names which workloads and dependencies matter less, for `evenkeel init` to propose.
 
-No verdict may use this module.
+Because these are only guesses, no code that computes a verdict may use this module.
 """
 
 from __future__ import annotations
@@ -62,7 +62,9 @@ def propose_best_effort(snapshot: Snapshot, profile: Profile) -> list[Proposal]:
     """
     try:
         workloads, graph = _workloads_and_graph(snapshot, profile)
-        originals = {_without_stage(each): each for each in workloads if not any(map(_STAGE.search, each.key))}
+        originals = {
+            _without_stage(workload): workload for workload in workloads if not any(map(_STAGE.search, workload.key))
+        }
         proposals = {
             Proposal("/".join(workload.key), reason, _is_exposed(workload, graph))
             for workload in workloads
@@ -80,8 +82,14 @@ def propose_single_pods(snapshot: Snapshot, profile: Profile) -> list[Proposal]:
     """
     try:
         workloads, graph = _workloads_and_graph(snapshot, profile)
-        reasons = {each: _single_pod_reason(each, snapshot) for each in workloads if each.effective_replicas == 1}
-        others = {each.key for each in workloads if not reasons.get(each)}  # a selector matches every kind of that name
+        reasons = {
+            workload: _single_pod_reason(workload, snapshot)
+            for workload in workloads
+            if workload.effective_replicas == 1
+        }
+        others = {
+            workload.key for workload in workloads if not reasons.get(workload)
+        }  # a selector matches every kind of that name
         proposals = {
             Proposal("/".join(workload.key), reason, _is_exposed(workload, graph))
             for workload, reason in reasons.items()
@@ -93,6 +101,7 @@ def propose_single_pods(snapshot: Snapshot, profile: Profile) -> list[Proposal]:
 
 
 def _single_pod_reason(workload: Workload, snapshot: Snapshot) -> str:
+    """Return why a single pod seems to be acceptable or intended for the workload, or an empty string."""
     ports = [port for container in workload.spec.containers or () for port in container.ports or ()]
     # Without a Service in the input, a port may still have one elsewhere.
     may_serve = (
@@ -104,8 +113,14 @@ def _single_pod_reason(workload: Workload, snapshot: Snapshot) -> str:
         return "it looks like a worker, which takes no requests"
     if workload.reference in snapshot.pinned_by_chart:
         return "its chart allows only one pod"
-    recreated = (each for each in snapshot.list_objects(Deployment) if each.spec.strategy.type == "Recreate")
-    return "its strategy never runs two pods" if any(each.reference == workload.reference for each in recreated) else ""
+    recreated = (
+        deployment for deployment in snapshot.list_objects(Deployment) if deployment.spec.strategy.type == "Recreate"
+    )
+    return (
+        "its strategy never runs two pods"
+        if any(deployment.reference == workload.reference for deployment in recreated)
+        else ""
+    )
 
 
 @dataclass(frozen=True, order=True)
@@ -118,13 +133,14 @@ class SoftDependency:
 
 
 def propose_soft_dependencies(snapshot: Snapshot, profile: Profile) -> list[SoftDependency]:
-    """Return the inferred dependencies on identity providers, sorted. A proxy in front of one does need it.
+    """Return the inferred dependencies on identity providers, sorted, as candidates for soft dependencies.
 
-    The result is empty if the workloads could not be read.
+    Calls from proxies are left out, because a proxy in front of an identity provider can't serve without it. The result
+    is empty if the workloads could not be read.
     """
     try:
         workloads, graph = _workloads_and_graph(snapshot, profile)
-        images = [(each, _main_image(each)) for each in workloads]
+        images = [(workload, _main_image(workload)) for workload in workloads]
         providers = {
             service.reference: image
             for workload, image in images
@@ -133,7 +149,7 @@ def propose_soft_dependencies(snapshot: Snapshot, profile: Profile) -> list[Soft
         }
     except Unreadable:
         return []
-    callers = {each.reference for each, image in images if image not in PROXY_IMAGES}
+    callers = {workload.reference for workload, image in images if image not in PROXY_IMAGES}
     return sorted(
         {
             SoftDependency(edge.source, edge.target, f"it runs {providers[edge.target]}, so only new logins may fail")

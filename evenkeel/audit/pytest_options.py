@@ -1,7 +1,7 @@
-"""Evenkeel's options in pytest, where they share the command line with those of a project and of other plugins.
+"""Registers Evenkeel's options in pytest, so that they don't collide with those of the project or of other plugins.
 
-Each is registered only under its full name, `--evenkeel-NAME`, so that others can add `--NAME` at any time. If nobody
-has, the short name means Evenkeel's option.
+Each option is registered only under its full name, `--evenkeel-NAME`, so the project or a plugin is free to add
+`--NAME`. If neither does, `--NAME` is accepted as a short form of Evenkeel's option.
 """
 
 from __future__ import annotations

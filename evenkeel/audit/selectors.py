@@ -1,4 +1,4 @@
-"""Finds the selectors of a policy that match nothing: most are misspelled, or name something that is gone."""
+"""Finds the selectors in a policy that match nothing, usually because of a typo or a removed object."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def unmatched_selectors(profile: Profile, scope: PolicyScope) -> Iterator[Unmatc
     """Yield the selectors of services and namespaces that match nothing in any environment."""
     has_tiers = any(tier.match for tier in profile.tiers.values())
     if profile.probes or profile.behavior or profile.application.critical or has_tiers:
-        names = {name for each in scope.environments.values() for name in _service_names(each)}
+        names = {name for snapshot in scope.environments.values() for name in _service_names(snapshot)}
         yield from _of_tiers(profile, names)
         yield from _of_services(profile, names)
     yield from _of_scope(profile, scope)
@@ -104,7 +104,7 @@ def _of_scope(profile: Profile, scope: PolicyScope) -> Iterator[UnmatchedSelecto
     include = profile.scope.include
     if include == Scope().include:
         return
-    names = {name.partition("/")[0] for each in scope.environments.values() for name in _service_names(each)}
+    names = {name.partition("/")[0] for snapshot in scope.environments.values() for name in _service_names(snapshot)}
     declared = (*include, *(profile.scope.exclude or ()), *profile.scope.system)
     leaves_one_out = not all(matches_any_glob(name, declared) for name in names)
     for selector in _without_match(profile, "scope.include", include, names, "namespace with a workload"):
@@ -114,12 +114,12 @@ def _of_scope(profile: Profile, scope: PolicyScope) -> Iterator[UnmatchedSelecto
 def selects_an_object(waiver: Waiver, scope: PolicyScope) -> bool:
     """Return whether the waiver's selector matches an object of any environment."""
     snapshots = scope.environments.values()
-    groups = (group for each in snapshots for group in (*each.objects.values(), each.other_objects))
-    return any(waiver.selector.matches(each.reference, each.labels) for group in groups for each in group)
+    groups = (group for snapshot in snapshots for group in (*snapshot.objects.values(), snapshot.other_objects))
+    return any(waiver.selector.matches(obj.reference, obj.labels) for group in groups for obj in group)
 
 
 def _service_names(snapshot: Snapshot) -> Iterator[str]:
     with suppress(Unreadable):
         snapshot = snapshot.derive(with_operands)
         subjects: list[Object | Workload] = [*snapshot.list_objects(Service), *snapshot.derive(all_workloads)]
-        yield from ("/".join(each.key) for each in subjects)
+        yield from ("/".join(subject.key) for subject in subjects)

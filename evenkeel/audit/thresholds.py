@@ -1,4 +1,7 @@
-"""The thresholds of controls that are the same for every cluster. A waiver accepts a finding that misses one."""
+"""The fixed thresholds of controls, which are the same for every cluster.
+
+To accept an object that does not meet a threshold, a user adds a waiver to the policy.
+"""
 
 MIN_CONTROL_PLANES = 3
 MIN_API_SERVERS = 2

@@ -119,7 +119,7 @@ def compute_outcome(
         collected.forget(is_other)
     findings = []
     unknown_reasons = list(collected.unknown_reasons)
-    doubts = [Doubt(object=collected.unknown_subjects[each], message=each.text) for each in unknown_reasons]
+    doubts = [Doubt(object=collected.unknown_subjects[reason], message=reason.text) for reason in unknown_reasons]
     for finding in collected.findings:
         if snapshot is not None and not is_other(finding.object) and (part := _unread_source(finding, snapshot)):
             doubt = f"unless that is in {redact.text(part)}, which was not rendered or read"
@@ -194,7 +194,7 @@ def _unread_source(finding: Finding, snapshot: Snapshot) -> str:
     if (missing := finding.missing) is None:
         return ""
     parts: list[UnreadPart] = [*snapshot.gaps, *snapshot.problems]
-    part = next((each for each in parts if could_hold(each, missing.kinds, missing.namespaces)), None)
+    part = next((candidate for candidate in parts if could_hold(candidate, missing.kinds, missing.namespaces)), None)
     if isinstance(part, Problem):
         return part.object or relative_path(part.file) or "a part of the input"
     return part.name if part is not None else ""

@@ -77,19 +77,22 @@ class MatrixAudit:
         return self._objects.get(reference, reference)
 
     def other_verdict(self, violation: Violation) -> Verdict | None:
-        """Return `fail` if another control or a fault fails for this cause, `waived` if that is waived, else None."""
+        """Return the verdict that another control or a fault already gives to the cause of this violation.
+
+        The result is `fail`, `waived`, or None if nothing else reports the cause.
+        """
         if violation.fault_verdict in (Verdict.FAIL, Verdict.WAIVED):
             return violation.fault_verdict
         # A finding in the baseline accepts no more than the cells that were recorded with it.
         findings = [
-            each
-            for each in self._findings_about(violation)
-            if violation.debt or not (each.waiver and each.waiver.baseline)
+            finding
+            for finding in self._findings_about(violation)
+            if violation.debt or not (finding.waiver and finding.waiver.baseline)
         ]
         if findings:
             if all(finding.waiver for finding in findings):
                 return Verdict.WAIVED
-            is_reported = any(not each.waiver and id(each) not in self._outside_part for each in findings)
+            is_reported = any(not finding.waiver and id(finding) not in self._outside_part for finding in findings)
             return Verdict.FAIL if is_reported else None
         # The waiver of a control that was not selected still applies.
         waived = any(self._has_waiver(control, violation) for control in violation.cause.controls)

@@ -1,4 +1,4 @@
-"""`evenkeel audit`, which only reads, in each of its modes.
+"""The command `evenkeel audit` with all of its modes. It never changes a cluster.
 
 Exit codes: 0 nothing failed, 1 a control failed, 4 invalid input, 5 nothing to evaluate.
 """

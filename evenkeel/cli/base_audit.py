@@ -50,7 +50,10 @@ def run(
     suites: Sequence[Path],
     output: str,
 ) -> int:
-    """Print the comparison, and return the exit code. `run_dir` gets it too, beside the audit of the work tree."""
+    """Print the comparison with the base, and return the exit code.
+
+    If `run_dir` is given, the comparison is also saved there as changes.json and changes.md.
+    """
     with exit_on_error(OSError, LimitError, SourceError, SelectionError, ProfileError):
         result = compare([Path(path) for path in paths], base, reader, arguments, run_dir, suites)
         if run_dir:
@@ -58,7 +61,7 @@ def run(
             runs.write_atomically(run_dir / "changes.json", msgspec.json.format(msgspec.json.encode(result)))
             runs.write_atomically(run_dir / "changes.md", base_text.markdown(result).encode())
     _print(result, output)
-    evaluated = any(each.is_known for each in result.environments if each.gates)
+    evaluated = any(environment.is_known for environment in result.environments if environment.gates)
     return exit_code_for([result.verdict], if_unknown=0, evaluated=evaluated)
 
 
@@ -88,11 +91,15 @@ def compare(
         lines = find_changed_lines(tree)  # before the base's controls run, and leave their bytecode in its copy
         both = sides.read(tree, proposed, options, reader.environment)
         selected = sides.selected(both.current, reader.environment)
-        continued = {old.name: old for each in selected if (old := both.pairs.get(each.name))}
-        removed = [each for each in sides.selected(both.earlier, reader.environment) if each.name not in continued]
+        continued = {old.name: old for environment in selected if (old := both.pairs.get(environment.name))}
+        removed = [
+            environment
+            for environment in sides.selected(both.earlier, reader.environment)
+            if environment.name not in continued
+        ]
         old_audits = _audit([*continued.values(), *([] if both.is_declared else removed)], approved, None)
         predecessors = {name: old_audits[old.name] for name, old in both.pairs.items() if old.name in continued}
-        selected = [settings.under_review(each, both.pairs.get(each.name)) for each in selected]
+        selected = [settings.under_review(environment, both.pairs.get(environment.name)) for environment in selected]
         new_audits = _audit(selected, approved, run_dir)
         change = Change(tree, both.current, both.pairs, new_audits, both.is_declared, both.inputs_of_others)
         profile = approved.profile()
@@ -100,10 +107,12 @@ def compare(
             comparison.compare(predecessors.get(name), audited, change, lines, profile)
             for name, audited in new_audits.items()
         ]
-        for each in removed:
-            lost = [] if both.is_declared else change.lost_from(old_audits[each.name])
+        for old_environment in removed:
+            lost = [] if both.is_declared else change.lost_from(old_audits[old_environment.name])
             comparisons.append(
-                EnvironmentComparison(name=None, base_name=each.name, differences=lost, gates=each.gates)
+                EnvironmentComparison(
+                    name=None, base_name=old_environment.name, differences=lost, gates=old_environment.gates
+                )
             )
         for former in both.former:
             before = old_audits.get(former.before.name)
@@ -132,10 +141,14 @@ def compare(
 def _with_untouched(
     touched: Sequence[EnvironmentComparison], both: sides.Sides, approved: settings.Settings, tree: BaseTree
 ) -> list[EnvironmentComparison]:
-    """Add the other environments. A check that can evaluate nothing must not pass, so audit them until one is known."""
+    """Return the comparisons of the `touched` environments, followed by an entry for each untouched environment.
+
+    Untouched environments are normally not audited. But the check must not pass without evaluating anything, so gating
+    environments are audited one by one until one of them has been evaluated.
+    """
     comparisons = list(touched)
     for name, gates in both.untouched.items():
-        if both.declaration and gates and not any(each.is_known for each in comparisons if each.gates):
+        if both.declaration and gates and not any(compared.is_known for compared in comparisons if compared.gates):
             audited = _audit(rendering.render(both.declaration, [name]), approved, None)[name]
             comparisons.append(comparison.untouched(audited, tree))
         else:

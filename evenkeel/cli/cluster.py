@@ -127,7 +127,9 @@ def _disruptor_role(ids: list[str], app: str, namespace: str) -> str:
     with exit_on_error(experiment.UnknownExperimentError, ValueError, ClusterError):
         applications = parse(app, namespace)
         if ids == ["api"]:
-            faults = [each for each in api_only_faults() if each.requirements.namespaced or not namespace]
+            faults = [
+                api_fault for api_fault in api_only_faults() if api_fault.requirements.namespaced or not namespace
+            ]
         elif ids == ["all"]:
             faults = node_faults()
         else:

@@ -1,4 +1,4 @@
-"""Refuses a `--suites` directory whose controls would silently not run."""
+"""Checks a `--suites` directory, and rejects it if its controls would be skipped without an error."""
 
 from __future__ import annotations
 

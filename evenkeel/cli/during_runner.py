@@ -1,4 +1,4 @@
-"""Runs the command of `--during` in a block, writes its report, and prints its summary."""
+"""Runs the command given to `evenkeel prove --during` while observing the services, and reports their outages."""
 
 from __future__ import annotations
 
@@ -187,13 +187,15 @@ def _conclude(
 
 def exit_status(experiments: Sequence[Result], *, interrupted: bool) -> tuple[int, str]:
     """Return the exit code and its reasons. A failure of the command is always the first of them."""
-    checks = [check for each in experiments for check in each.checks]
+    checks = [check for experiment in experiments for check in experiment.checks]
     failures = [check.message for check in checks if check.verdict is FAIL]
-    late = dict.fromkeys(target.service for each in experiments for target in each.targets if target.verdict is FAIL)
+    late = dict.fromkeys(
+        target.service for experiment in experiments for target in experiment.targets if target.verdict is FAIL
+    )
     if late:
         failures.append(f"an outage of {join_truncated(list(late), MAX_NAMES)} was longer than the policy allows")
-    doubts = list(dict.fromkeys(each.reason for each in experiments if each.verdict is UNKNOWN))
-    code = exit_code_for([each.verdict for each in experiments], interrupted=interrupted)
+    doubts = list(dict.fromkeys(experiment.reason for experiment in experiments if experiment.verdict is UNKNOWN))
+    code = exit_code_for([experiment.verdict for experiment in experiments], interrupted=interrupted)
     stop = ["interrupted; the report has what was measured until then"] if interrupted else []
     return code, "; ".join([*failures, *stop]) or join_truncated(doubts, 2, "; ")
 
@@ -213,7 +215,7 @@ def summary(run: model.Run, disruptions: int) -> Iterator[str]:
         elif failed:
             yield "  With no disruption near it:"
         yield from (f"    {_outage_line(target)}" for target in failed)
-    if not any(target.failed for each in run.experiments for target in each.targets):
+    if not any(target.failed for observed in run.experiments for target in observed.targets):
         yield "No request failed."
     cells = list(_cell_lines(run))
     yield from ("", "Cells of the failure matrix:", *cells) if cells else ("", "No cell of the matrix was measured.")

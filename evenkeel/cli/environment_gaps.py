@@ -1,4 +1,4 @@
-"""Says which autoscalers and objectives of an environment a run on kind has not tested, or only with a reservation."""
+"""Describes the autoscalers and objectives that a run on kind did not test, or tested only with a caveat."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is known about `evenkeel run --environment` before it has a cluster. None of the user's code runs here."""
+"""Checks and previews `evenkeel run --environment` before its cluster is created. None of the user's code runs here."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Turns what happened to an environment on kind into the results of its run."""
+"""Adds to the results of a run on kind whether the environment started, and which services were not tested."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from evenkeel.model.impact.coverage import with_gap_rows
 
 def start_control(obstacles: Sequence[Obstacle]) -> Control:
     """Return the result of the installation, as a control so that every format of the report has it."""
-    subjects = list(dict.fromkeys(each.subject for each in obstacles))
+    subjects = list(dict.fromkeys(obstacle.subject for obstacle in obstacles))
     return Control(
         id="install",
         title="The environment starts on kind",
@@ -27,16 +27,19 @@ def start_control(obstacles: Sequence[Obstacle]) -> Control:
         severity="high",
         verdict=Verdict.UNKNOWN if obstacles else Verdict.PASS,
         reason=f"not started: {join_truncated(subjects)}" if obstacles else "",
-        doubts=[Doubt(object=each.subject, message=each.explanation) for each in obstacles],
+        doubts=[Doubt(object=obstacle.subject, message=obstacle.explanation) for obstacle in obstacles],
     )
 
 
 def _coverage_control(plan: PlanResult, declared: Collection[str]) -> Control:
-    """Like a gap in an audit, a service that no fault has tested prevents a pass, and fails only a strict run."""
+    """Return a control that passes if a fault has tested every service, and is `unknown` otherwise.
+
+    Like a gap in an audit, an untested service thus prevents a pass, but fails only a strict run.
+    """
     # On kind, a control-plane node runs no pod of the application.
-    tested = {each.subject.service for each in plan.tested if each.subject.scenario is not Scenario.CONTROL_PLANE}
+    tested = {test.subject.service for test in plan.tested if test.subject.scenario is not Scenario.CONTROL_PLANE}
     left_out = dict.fromkeys(declared, "it is declared, but does not run on kind under this name")
-    left_out |= {each.subject.service: each.reason for each in plan.untested}
+    left_out |= {untested.subject.service: untested.reason for untested in plan.untested}
     reasons = {name: reason for name, reason in left_out.items() if name not in tested}
     return Control(
         id="prove",
@@ -81,8 +84,11 @@ def eviction_notes(run: Run) -> list[str]:
 
 
 def session_code(run: Run, exit_code: int) -> int:
-    """Return the exit code of load tests or of a team's tests. They need not apply, but must not be `unknown`."""
-    verdicts = {each.verdict for each in run.controls}
+    """Return the exit code for a pytest session of load tests or of the user's own tests.
+
+    A session in which no control was applicable succeeds. A session with an `unknown` control or no result does not.
+    """
+    verdicts = {control.verdict for control in run.controls}
     if exit_code == EXIT_NOTHING_EVALUATED and verdicts == {Verdict.NOT_APPLICABLE}:
         return 0
     has_verdict = Verdict.UNKNOWN not in verdicts and (verdicts or run.passed_tests)
@@ -90,14 +96,17 @@ def session_code(run: Run, exit_code: int) -> int:
 
 
 def complete(run: Run, obstacles: Sequence[Obstacle], notes: Sequence[str], declared: Collection[str] = ()) -> None:
-    """Add the notes to the run, and show what has not started as unknown. `declared` are the audit's services."""
+    """Add the notes and the coverage control to the run, and mark the workloads that did not start as unknown.
+
+    `declared` are the names of the services that the audit found in the manifests.
+    """
     plan = run.plan or PlanResult()
     run.plan = replace(plan, notes=[*notes, *plan.notes])
     run.controls += [_coverage_control(plan, declared)] if plan.tested else []
     matrix = run.matrix or Matrix()
-    unstarted = {each.subject for each in obstacles}
+    unstarted = {obstacle.subject for obstacle in obstacles}
     rows = [row for row in matrix.rows if unstarted.isdisjoint(row.workloads) and not row.shared]  # those are kind's
-    gaps = [CoverageGap(name=each.subject, reason=each.explanation) for each in obstacles]
+    gaps = [CoverageGap(name=obstacle.subject, reason=obstacle.explanation) for obstacle in obstacles]
     matrix = with_gap_rows(replace(matrix, rows=rows), gaps)
     # The reports take the reason for a gap from the coverage of an audit, and any other from its cells.
     run.matrix = replace(matrix, rows=[replace(row, gap=False) for row in matrix.rows])
@@ -105,5 +114,5 @@ def complete(run: Run, obstacles: Sequence[Obstacle], notes: Sequence[str], decl
 
 def missing_scenarios(planned: PlanResult, required: Collection[Scenario]) -> list[str]:
     """Return a problem for each of the `required` scenarios that no fault has tested."""
-    tested = {each.subject.scenario for each in planned.tested}
-    return [f"no fault has tested the scenario {each.label}" for each in required if each not in tested]
+    tested = {test.subject.scenario for test in planned.tested}
+    return [f"no fault has tested the scenario {scenario.label}" for scenario in required if scenario not in tested]

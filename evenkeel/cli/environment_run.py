@@ -193,7 +193,7 @@ class _EnvironmentRun:
         self._notes += [f"Images from this machine: {join_truncated(local)}."] if local else []
         if jobs := [document.name for document in self.installation.documents if document.kind == "CronJob"]:
             self._notes.append(f"CronJobs are not tested, nor whether they can start: {join_truncated(jobs)}.")
-        installer = Installer(self.installation, cluster, local, lambda each: _say(f"Can't start: {each}"))
+        installer = Installer(self.installation, cluster, local, lambda obstacle: _say(f"Can't start: {obstacle}"))
         monitors.define_kinds(cluster, self.installation.documents)
         self._obstacles = installer.install()
         if policies := admit_clients(rest, kind.prometheus_addresses(cluster)):
@@ -238,7 +238,7 @@ class _EnvironmentRun:
             self._run_suites("your tests", values, (), self.request.custom_suites)
 
     def _survey(self, settings: Settings, scope: Scope) -> list[str]:
-        """Record the cluster and its estimates, and return the applications that run, as for `--app`."""
+        """Record the cluster and its estimated matrix in the run, and return its applications as `--app` values."""
         with suppress(runner.UsageError):  # there is none
             estimates = estimation.estimate(settings, scope)
             run = self.writer.run
@@ -246,17 +246,23 @@ class _EnvironmentRun:
             run.cluster = replace(facts, environment=self.name, declared=True)
             run.profile = msgspec.convert(profile_header(settings.load_profile()), model.Profile)
             run.matrix = replace(estimates.matrix, evaluated=False)
-            apps = (each.app for each in estimates.application.services.values() if not each.unsupported_reason)
+            apps = (
+                service.app for service in estimates.application.services.values() if not service.unsupported_reason
+            )
             return [app.argument for app in apps]
         self.writer.run.matrix = None
         return []
 
     def _check_unsent_probes(self, settings: Settings) -> None:
-        """A probe may be for another environment. If its Service was renamed, the run would silently test less."""
+        """Add a note about the policy's probes whose Service does not exist on kind.
+
+        Such a probe may be meant for another environment. But if its namespace is installed here and no environment has
+        the Service, the run must not pass: the Service may have been renamed, and would silently go unprobed.
+        """
         absent = sorted(on_kind.adapt(self.policy).probes.keys() - settings.load_profile().probes.keys())
         if absent:
             self._note(f"No probe is sent to {join_truncated(absent)}: kind has no such Service.")
-        own = [each for each in absent if each.partition("/")[0] in self.installation.namespaces]
+        own = [name for name in absent if name.partition("/")[0] in self.installation.namespaces]
         for service in installation.undeclared_services(self.installation.declaration, own):
             problem = f"the policy has probes for {service}, but no environment has that Service; correct the name"
             self._outcomes.append((EXIT_NOTHING_EVALUATED, problem))
@@ -279,7 +285,7 @@ class _EnvironmentRun:
             raise KeyboardInterrupt
         self._outcomes.append((code, reason))
         missing = environment_results.missing_scenarios(self.writer.run.plan or PlanResult(), scope.required)
-        self._outcomes += [(EXIT_NOTHING_EVALUATED, each) for each in missing]
+        self._outcomes += [(EXIT_NOTHING_EVALUATED, problem) for problem in missing]
 
     def _run_suites(
         self, title: str, values: Mapping[str, Any], layers: Sequence[str], folders: Sequence[Path] = ()
@@ -322,12 +328,13 @@ class _EnvironmentRun:
         run.loads = [load for load in run.loads if load.verdict is not model.Verdict.NOT_APPLICABLE]
 
     def _conclude(self, declared: Sequence[str]) -> int:
+        """Finish the run and its reports, print the summary, and return the worst exit code of its steps."""
         run = self.writer.run
         if not self.request.only_suites:
             self._add_gaps()
             environment_results.mark_untestable(run, self.request.size.untestable)
         code = worst_exit_code(code for code, _ in self._outcomes)
-        reasons = "; ".join(reason for each, reason in self._outcomes if each)
+        reasons = "; ".join(reason for outcome_code, reason in self._outcomes if outcome_code)
         self._notes += environment_results.eviction_notes(run)
         environment_results.complete(run, self._obstacles, self._notes, declared)
         if code not in (0, EXIT_FAILED, EXIT_INTERRUPTED) and not run.problems:

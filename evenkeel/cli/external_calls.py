@@ -1,4 +1,4 @@
-"""Finds what would lead a test on kind to a real system, where its load and its writes could do harm."""
+"""Finds addresses that would lead a test on kind to a real system, where the test's load and writes could do harm."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`evenkeel prove --fault`: faults that the user chooses, instead of a plan."""
+"""`evenkeel prove --fault`: injects the faults that the user names, instead of those that Evenkeel would plan."""
 
 from __future__ import annotations
 

@@ -78,13 +78,15 @@ def _changes(proposal: Proposal) -> Iterator[str]:
 
 def _improvements(proposal: Proposal) -> Iterator[str]:
     cells: dict[Subject, list[str]] = defaultdict(list)
-    for each in verification.improvements(proposal.before, proposal.after):
-        change = f"{each.before.scenario.label} {format_cell(each.before)} → {format_cell(each.after)}"
-        if each.hidden:
-            change = f"{each.before.scenario.label} fails only"
-        if each.after.chain:
-            change += f" with {each.after.chain[-1].rpartition('/')[2]}"
-        cells[Subject(each.environment, each.row.name)].append(change)
+    for improvement in verification.improvements(proposal.before, proposal.after):
+        change = (
+            f"{improvement.before.scenario.label} {format_cell(improvement.before)} → {format_cell(improvement.after)}"
+        )
+        if improvement.hidden:
+            change = f"{improvement.before.scenario.label} fails only"
+        if improvement.after.chain:
+            change += f" with {improvement.after.chain[-1].rpartition('/')[2]}"
+        cells[Subject(improvement.environment, improvement.row.name)].append(change)
     services: dict[tuple[str, ...], list[Subject]] = defaultdict(list)
     for service, changes in cells.items():
         services[tuple(changes)].append(service)
@@ -95,9 +97,9 @@ def _improvements(proposal: Proposal) -> Iterator[str]:
 def prove_commands(proposal: Proposal) -> str:
     """Return the commands that measure the improved cells, one on a line, under a title; empty if there is none."""
     by_service: dict[Subject, list[verification.Improvement]] = defaultdict(list)
-    for each in verification.improvements(proposal.before, proposal.after):
-        by_service[Subject(each.environment, each.row.name)].append(each)
-    commands = (prove_command(cells[0].row, [each.after for each in cells]) for cells in by_service.values())
+    for improvement in verification.improvements(proposal.before, proposal.after):
+        by_service[Subject(improvement.environment, improvement.row.name)].append(improvement)
+    commands = (prove_command(cells[0].row, [improved.after for improved in cells]) for cells in by_service.values())
     return _section("To measure it after you have deployed", filter(None, dict.fromkeys(commands)), bullet=" ")
 
 

@@ -80,7 +80,10 @@ def show_latest(
     from evenkeel.cli import fleet_audits, fleet_text
 
     base = _base_directory(run_dir)
-    results = [fleet_audits.read_result(*each) for each in fleet_audits.latest_run_directories(base)]
+    results = [
+        fleet_audits.read_result(*cluster_and_directory)
+        for cluster_and_directory in fleet_audits.latest_run_directories(base)
+    ]
     if not results:
         exit_with_error(f"{base}: there is no run of a fleet for --latest to show; run `evenkeel audit --fleet` first")
     print_result(results, fleet_text.render(results), json=output == "json")

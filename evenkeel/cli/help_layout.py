@@ -1,4 +1,4 @@
-"""Arranges the options of every command in `--help`. An option means one thing, so it is always in the same panel."""
+"""Groups the options of every command into panels for `--help`. An option is in the same panel in every command."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""The steps of `evenkeel init`: audit the input, and write or prune the files. Each returns the lines to print."""
+"""The steps of `evenkeel init`, which audit the input and then write the policy and baseline, or prune the baseline.
+
+`initialize` and `prune` return the lines that the command prints.
+"""
 
 from __future__ import annotations
 
@@ -63,7 +66,7 @@ class Subject:
     @cached_property
     def declarations(self) -> dict[str, DeclaredEnvironment]:
         """The declarations of those `environments` that can have one, with paths relative to the policy."""
-        declared = {each.name: own for each in self.environments if (own := each.declare())}
+        declared = {environment.name: own for environment in self.environments if (own := environment.declare())}
         if not declared:
             return {}
         paths, render = list(map(Path, self.source.manifests)), self.reader.render_options()
@@ -73,10 +76,10 @@ class Subject:
             return {}
         directory = declarations.directory_of(self.policy_path, repository)
         return {
-            "default" if list(declared) == [WHOLE_INPUT] else name: each.normalized(
+            "default" if list(declared) == [WHOLE_INPUT] else name: declaration.normalized(
                 lambda path: os.path.relpath(root / path, directory)
             )
-            for name, each in declared.items()
+            for name, declaration in declared.items()
         }
 
     @property
@@ -129,20 +132,22 @@ class Subject:
 
 def _require_service(audits: Sequence[baseline_runs.Audit]) -> None:
     """End the command if the environments that gate have no evaluated service, so that no audit could pass."""
-    gating = [each for each in audits if each.run.cluster.gates] or audits
-    if all(each.is_unevaluated for each in gating):
+    gating = [audit for audit in audits if audit.run.cluster.gates] or audits
+    if all(audit.is_unevaluated for audit in gating):
         exit_with_error(f"{_describe_unevaluated(gating)}; `evenkeel audit` shows why", EXIT_NOTHING_EVALUATED)
 
 
 def _describe_unevaluated(audits: Sequence[baseline_runs.Audit]) -> str:
-    names = join_truncated([each.environment for each in audits if each.run.cluster.environment])
-    gaps = (gap for each in audits if each.run.coverage for gap in each.run.coverage.gaps)
+    names = join_truncated([audit.environment for audit in audits if audit.run.cluster.environment])
+    gaps = (gap for audit in audits if audit.run.coverage for gap in audit.run.coverage.gaps)
     cause = next((f" ({gap.name}: {gap.reason})" for gap in gaps), "")
     return one_line(f"no service could be evaluated{f' in {names}' if names else ''}{cause}")
 
 
 def initialize(subject: Subject) -> list[str]:
-    """Write the policy, or only a declaration that it lacks, and the baseline. If the audit fails, nothing changes.
+    """Write the policy and the baseline, and return the lines to print. If the audit fails, no file is changed.
+
+    An existing policy is kept, but may get a declaration of `environments` if it has none.
 
     Raises:
         OSError: A file can't be written.
@@ -163,9 +168,9 @@ def initialize(subject: Subject) -> list[str]:
             created.enter_context(_changed_file(policy, extended))
         created.enter_context(_new_file(baseline_path, baseline.render(baseline.EMPTY)))
         audits = subject.audit(baseline_path)
-        evaluated = [each.environment for each in audits if not each.is_unevaluated]
+        evaluated = [audit.environment for audit in audits if not audit.is_unevaluated]
         if draft is not None and (kept := leaving_a_service(draft.report_only, evaluated)) != draft.report_only:
-            cause = _describe_unevaluated([each for each in audits if each.run.cluster.gates])
+            cause = _describe_unevaluated([audit for audit in audits if audit.run.cluster.gates])
             warnings.append(f"{cause}; so the audit gates on {one_line(join_truncated(evaluated))} instead")
             draft = subject.draft(kept)
             _write(policy, first_policy.render(draft))
@@ -175,9 +180,9 @@ def initialize(subject: Subject) -> list[str]:
         # An environment that is only reported has debt too: it gates in a run with --environment.
         debt = baseline_runs.record(audits, today() + timedelta(days=DEBT_DAYS))
         _write(baseline_path, baseline.render(debt))
-    broken_tests = {each.id for audit in audits for each in audit.run.controls if each.layer == TESTS_LAYER}
+    broken_tests = {control.id for audit in audits for control in audit.run.controls if control.layer == TESTS_LAYER}
     warnings += [f"{name} fails, and a test is no debt; fix it" for name in sorted(broken_tests)]
-    if any(each.control == POLICY_CONTROL for each in debt.findings):
+    if any(finding.control == POLICY_CONTROL for finding in debt.findings):
         warnings.append(f"{policy} names something that no environment has; remove it ({POLICY_CONTROL} lists it)")
     of_existing = f"Added `environments` to {policy}. They are guesses: review them." if extended else f"Kept {policy}."
     command = shlex.join(["evenkeel", "audit", *subject.source.manifests, *subject.selection])
@@ -191,13 +196,14 @@ def initialize(subject: Subject) -> list[str]:
 
 
 def _with_declaration(subject: Subject) -> str:
-    """Return the text of the existing policy with a declaration appended, or an empty string if it is to stay as it is.
+    """Return the existing policy's text with `environments` appended, or an empty string to leave the policy as it is.
 
-    A policy outside the paths may describe more than they hold. All environments gate, as they did without one.
+    A policy that is not directly in one of the audited paths is left alone, because it may describe more than those
+    paths hold. All appended environments gate, as they did before they were declared.
     """
     policy = subject.policy_path
     if policy.is_symlink() or policy.parent.resolve() not in {
-        Path(each).resolve() for each in subject.source.manifests
+        Path(path).resolve() for path in subject.source.manifests
     }:
         return ""
     text = policy.read_text(encoding="utf-8")
@@ -212,14 +218,14 @@ def _with_declaration(subject: Subject) -> str:
 
 
 def _undeclared_gaps(subject: Subject, audits: Sequence[baseline_runs.Audit]) -> list[str]:
-    """Warn about what may be deployed, but can't be declared, such as a link that leaves the repository."""
-    files = {os.path.realpath(gap.file) for each in audits if each.run.coverage for gap in each.run.coverage.gaps}
+    """Return a warning about files that may be deployed but can't be declared, such as a link out of the repository."""
+    files = {os.path.realpath(gap.file) for audit in audits if audit.run.coverage for gap in audit.run.coverage.gaps}
     sources = (source for environment in subject.declarations.values() for source in environment.sources)
     files |= {os.path.realpath(subject.policy_path.parent / name) for source in sources for name in source.values}
     gaps = {
         gap.name: gap
-        for each in subject.environments
-        for gap in each.snapshot.gaps
+        for environment in subject.environments
+        for gap in environment.snapshot.gaps
         if os.path.realpath(gap.file) not in files
     }
     if not gaps:
@@ -229,7 +235,7 @@ def _undeclared_gaps(subject: Subject, audits: Sequence[baseline_runs.Audit]) ->
 
 
 def prune(subject: Subject) -> list[str]:
-    """Remove from the baseline what is fixed.
+    """Remove the entries that are fixed from the baseline, and return the lines to print.
 
     Raises:
         OSError: The baseline can't be written.
@@ -248,7 +254,7 @@ def prune(subject: Subject) -> list[str]:
     lines.append(f"Left: {_describe_debt(after)}.")
     weaknesses = [entry for entry in after.findings if entry.control in WEAKNESS_KINDS]
     others = {entry.environment or "a cluster" for entry in after.entries if entry not in weaknesses}
-    others -= {each.environment or "a cluster" for each in audits}
+    others -= {audit.environment or "a cluster" for audit in audits}
     if weaknesses:
         others.add(f"{count(len(weaknesses), 'weakness')} from `evenkeel prove`")
     if others:

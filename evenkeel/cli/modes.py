@@ -32,7 +32,7 @@ def with_modes(*modes: Mode) -> Callable[[Command], Command]:
 
     def decorate(default: Command) -> Command:
         def command(invocation: typer.Context, **values: Any) -> None:
-            options = {each.name or "": _word_in_help(each) for each in invocation.command.params}
+            options = {option.name or "": _word_in_help(option) for option in invocation.command.params}
             given = [
                 name for name in options if getattr(invocation.get_parameter_source(name), "name", "") == "COMMANDLINE"
             ]

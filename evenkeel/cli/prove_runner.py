@@ -136,9 +136,13 @@ def _add_results(writer: RunWriter, plan_run: PlanRun, untested: list[Untested])
     writer.run.experiments = findings.experiments
     writer.run.matrix = findings.with_measurements(plan_run.estimates.matrix)
     earlier, writer.run.plan = writer.run.plan or PlanResult(), planned
-    for test_file in {each.test_file for each in earlier.weaknesses} - {each.test_file for each in planned.weaknesses}:
+    for test_file in {old.test_file for old in earlier.weaknesses} - {
+        current.test_file for current in planned.weaknesses
+    }:
         Path(plan_run.settings.run_directory, test_file).unlink(missing_ok=True)  # another weakness has explained it
-    for weakness in sorted(planned.weaknesses, key=lambda each: not each.accepted_by):  # they may share a file
+    for weakness in sorted(
+        planned.weaknesses, key=lambda candidate: not candidate.accepted_by
+    ):  # they may share a file
         file = Path(plan_run.settings.run_directory, weakness.test_file)
         private_files.make_directory(file.parent)
         private_files.write(file, weakness.test.encode())
@@ -181,13 +185,18 @@ def exit_status(
     named: bool,
     interrupted: bool = False,
 ) -> tuple[int, str]:
-    """Return the exit code and its reason. A scenario that this cluster cannot cause only counts if it was `named`."""
-    to_fix = [each for each in planned.weaknesses if not each.accepted_by]
+    """Return the exit code and its reason.
+
+    A scenario that this cluster can't cause prevents a pass only if the user has asked for it, which `named` says.
+    """
+    to_fix = [weakness for weakness in planned.weaknesses if not weakness.accepted_by]
     failures = [f"{count(len(to_fix), 'weakness')} confirmed"] if to_fix else []
-    failures += [_failure(each) for each in results if each.verdict is FAIL and not prove_text.has_weakness(each)]
+    failures += [
+        _failure(result) for result in results if result.verdict is FAIL and not prove_text.has_weakness(result)
+    ]
     omission = untested_reason(planned.untested, named=named) or _no_verdict_reason(planned, results)
     omission = omission or next(iter([*problems, *planned.left_broken]), "") or services.exit_reason(planned.services)
-    verdicts = [*(each.verdict for each in results), *(each.verdict for each in planned.tested)]
+    verdicts = [*(result.verdict for result in results), *(test.verdict for test in planned.tested)]
     code = exit_code_for(verdicts, evaluated=not omission, interrupted=interrupted)
     reasons = {
         EXIT_INTERRUPTED: INTERRUPTED,
@@ -208,14 +217,14 @@ def _no_verdict_reason(planned: PlanResult, results: Sequence[Result]) -> str:
 def untested_reason(untested: Sequence[Untested], *, named: bool) -> str:
     """Return a phrase on the scenarios whose omission keeps a run from passing; empty if there are none."""
     counted = {Omission.REFUSED, Omission.NOT_MEASURED, *([Omission.NOT_APPLICABLE] if named else [])}
-    columns = dict.fromkeys(each.subject.column for each in untested if each.omission in counted)
+    columns = dict.fromkeys(test.subject.column for test in untested if test.omission in counted)
     return f"not tested, for the reason given above: {', '.join(columns)}" if columns else ""
 
 
 def _failure(result: Result) -> str:
     if result.stop_reason:
         return f"{result.name}: a stop condition ended the fault"
-    if any(each.verdict is FAIL for each in result.targets):
+    if any(target.verdict is FAIL for target in result.targets):
         return f"{result.name}: an outage was longer than the policy allows"
     checks = dict.fromkeys(check.name for check in result.checks if check.affects_verdict and check.verdict is FAIL)
     return f"{result.name}: " + (

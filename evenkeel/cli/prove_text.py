@@ -100,7 +100,9 @@ def service_summary(outcomes: Sequence[CellOutcome]) -> str:
             lines.append(ROW_FORMAT.format(scenario, estimate, str(measurement.impact), _agreement(measurement)))
             lines.append(f"  hit: {outcome.result.target}")
             lines.append(f"  probed: {', '.join(measurement.probes)}")
-        lines += [f"  {each.message}" for each in outcome.result.checks if each.name in (LOAD_CHECK, SATURATION_CHECK)]
+        lines += [
+            f"  {check.message}" for check in outcome.result.checks if check.name in (LOAD_CHECK, SATURATION_CHECK)
+        ]
         lines += [f"  accepted outage: {service}" for service in outcome.result.blast_radius]
         if outcome.result.verdict != PASS:
             lines.append(f"  {outcome.result.reason}")
@@ -120,27 +122,30 @@ def summary(run: Run, prefix: str) -> str:
     found, planned = weaknesses.of_run(run), run.plan or PlanResult()
     faults = count(sum(result.injected is not None for result in run.experiments), "fault")
     lines = ["", f"{count(len(found.to_fix), 'weakness')}:"] if found.to_fix else ["", "No weakness was confirmed."]
-    for number, each in enumerate(found.to_fix, 1):
-        lines.append(f"  {number}. {describe_weakness(each, prefix)}")
-        lines += [f"     Fault: {without_namespace(each.fault, prefix)}."] if each.fault else []
-        lines.append(f"     Measured: {without_namespace(each.evidence, prefix)}.")
-        lines += [f"     Its last new output: {line[:NOTE_WIDTH]}" for line in each.output[-1:]]
-        lines.append(f"     {remedy(each)}")
+    for number, weakness in enumerate(found.to_fix, 1):
+        lines.append(f"  {number}. {describe_weakness(weakness, prefix)}")
+        lines += [f"     Fault: {without_namespace(weakness.fault, prefix)}."] if weakness.fault else []
+        lines.append(f"     Measured: {without_namespace(weakness.evidence, prefix)}.")
+        lines += [f"     Its last new output: {line[:NOTE_WIDTH]}" for line in weakness.output[-1:]]
+        lines.append(f"     {remedy(weakness)}")
     lines += _section("Advice", [describe_weakness(advice, prefix) for advice in found.advice])
-    unconfirmed = [f"{describe_weakness(each, prefix)} ({each.evidence}; {each.doubt})" for each in found.unconfirmed]
+    unconfirmed = [
+        f"{describe_weakness(suspected, prefix)} ({suspected.evidence}; {suspected.doubt})"
+        for suspected in found.unconfirmed
+    ]
     lines += _section("Not confirmed", unconfirmed)
     lines += _section(
-        "Accepted", [f"{describe_weakness(each, prefix)} ({each.accepted_by})" for each in found.accepted]
+        "Accepted", [f"{describe_weakness(accepted, prefix)} ({accepted.accepted_by})" for accepted in found.accepted]
     )
     lines += _section("Other faults that did not pass", list(_fault_lines(run.experiments, planned)))
     lines += traffic_section(run.experiments)
     total = len(planned.tested) + len(planned.untested)
-    kinds = Counter(each.subject.stage or each.subject.column for each in planned.tested)
+    kinds = Counter(test.subject.stage or test.subject.column for test in planned.tested)
     tested = ", ".join(f"{number} {kind}" for kind, number in kinds.items())
     lines += ["", f"{faults} made {len(planned.tested)} of {total} tests{tested and ': '}{tested}."]
     lines += [services.summary(run.services, prefix)] if run.services else []
     lines += filter(None, [describe_prometheus(run.experiments)])
-    if run.plan and not run.plan.weaknesses and not any(each.subject.dependency for each in planned.tested):
+    if run.plan and not run.plan.weaknesses and not any(test.subject.dependency for test in planned.tested):
         lines.append("No dependency was tested, so a weakness in a call would not have been found.")
     notes = [shorten(without_namespace(note, prefix), NOTE_WIDTH, placeholder=" …") for note in planned.notes]
     lines += _section(services.TITLE, services.untested_lines(run.services, prefix))
@@ -159,17 +164,19 @@ def _section(title: str, lines: Sequence[str]) -> list[str]:
 
 
 def notes(findings: Findings, gaps: Sequence[str]) -> list[str]:
-    """Return the limits of the run, and the estimates that it has shown to be wrong."""
+    """Return notes on the limitations of the run, and on the estimates that its measurements have shown to be wrong."""
     lines = []
     if findings.overloads:
         lines.append(f"{count(findings.overloads, 'fault')} overloaded the cluster, and blamed nothing.")
     crashed = {(Caveat.NO_CRASH, subject.service) for subject in findings.tested if subject.stage is Stage.CRASH}
     for caveat, text in CAVEATS.items():
-        if names := sorted(name for each, name in findings.caveats - crashed if each is caveat):
+        if names := sorted(name for service_caveat, name in findings.caveats - crashed if service_caveat is caveat):
             lines.append(text.format(join_truncated(names)))
-    wrong = {each.subject: each for each in findings.cells if each.measurement and each.measurement.refuted}
+    wrong = {
+        outcome.subject: outcome for outcome in findings.cells if outcome.measurement and outcome.measurement.refuted
+    }
     if wrong:
-        cells = [f"{subject} ({each.comparison})" for subject, each in wrong.items()]
+        cells = [f"{subject} ({outcome.comparison})" for subject, outcome in wrong.items()]
         lines.append(f"{count(len(cells), 'wrong estimate')}, for which nothing fails: {', '.join(cells)}")
     return [*lines, f"Dependencies may be missing: {'; '.join(gaps)}"] if gaps else lines
 
@@ -191,7 +198,7 @@ def traffic_section(results: Sequence[Result]) -> list[str]:
 
 def _outage_phrases(by_fault: Mapping[int, Target]) -> list[str]:
     """Return the longest outage of one request, and the faults in which an outage may have gone unnoticed."""
-    number, worst = max(by_fault.items(), key=lambda each: (each[1].affected_s, each[1].failed))
+    number, worst = max(by_fault.items(), key=lambda item: (item[1].affected_s, item[1].failed))
     bound = "at least " if worst.cut_short else ""
     phrases = [f"failed for {bound}{worst.affected_s:.1f} s in fault {number}"] if worst.failed else []
     unknown = [str(number) for number, target in by_fault.items() if target.verdict == UNKNOWN and not target.failed]
@@ -202,7 +209,7 @@ def _outage_phrases(by_fault: Mapping[int, Target]) -> list[str]:
 
 def _fault_lines(results: Sequence[Result], planned: PlanResult) -> Iterator[str]:
     """Yield the reasons of the faults that did not pass, unless a weakness or an untested subject already has them."""
-    given = {each.reason for each in planned.untested}
+    given = {test.reason for test in planned.untested}
     for number, result in enumerate(results, 1):
         if result.verdict in (FAIL, UNKNOWN) and not has_weakness(result) and bare_reason(result) not in given:
             yield f"{number}. {result.name}, {result.verdict}: {bare_reason(result)}"

@@ -76,8 +76,9 @@ def _outcomes(result: Result, rehearsal: Rehearsal) -> Mapping[str, Outcome]:
 
 def _differences(heading: str, differences: Sequence[Difference]) -> list[str]:
     lines = [
-        f"{each.row}, {each.disruption.title}: {each.outcome.effect}, estimated {format_effect(each.estimate)}"
-        for each in differences
+        f"{difference.row}, {difference.disruption.title}: {difference.outcome.effect}, "
+        f"estimated {format_effect(difference.estimate)}"
+        for difference in differences
     ]
     return _limited(heading, lines)
 

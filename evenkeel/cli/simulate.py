@@ -1,4 +1,4 @@
-"""`evenkeel audit --drain`, `--upgrade`, `--node`, `--zone` and `--spot`: what one disruption would do."""
+"""`evenkeel audit --drain`, `--upgrade`, `--node`, `--zone` and `--spot`: estimates the effect of one disruption."""
 
 from __future__ import annotations
 

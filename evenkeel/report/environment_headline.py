@@ -1,7 +1,7 @@
-"""The first sentences about a repository: what was rendered, and what happens to it.
+"""Writes the opening sentences of a repository's report: what was rendered, and how failures would affect it.
 
-They state only what the repository shows. So they never count environments, nor add up the services of several runs.
-Each claim is about named runs, and says what those were rendered from.
+The sentences claim only what the repository shows. They therefore never count environments, nor add up the services of
+several runs. Each sentence names the runs that it is about, and the sources that they were rendered from.
 """
 
 from __future__ import annotations

@@ -1,6 +1,7 @@
 """Turns a pytest test that failed, or a file that pytest could not collect, into a failed control of the run.
 
-Every report format shows controls, so none of them can be green over such a failure, or leave out its name.
+Every report format shows controls. Recording the failure as a control therefore ensures that every report names it, and
+that no report shows the run as passed.
 """
 
 from __future__ import annotations

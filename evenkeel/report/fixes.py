@@ -1,4 +1,7 @@
-"""The list of what to fix first: the remedies of the cells that fail, ranked by what they save for entry points."""
+"""Builds the list of what to fix first from the remedies of the failing cells of the failure matrix.
+
+The remedies are ranked by how much they would reduce the outages of entry points.
+"""
 
 from __future__ import annotations
 
@@ -63,11 +66,19 @@ class Fix:
 
     @property
     def outcome(self) -> str:
-        """A sentence about the patches that were tried together with it, and their effect; empty if none was tried."""
+        """A sentence on how many failing cells this fix is estimated to clear, and together with which other remedies.
+
+        It is empty if the fix was not estimated for any cell.
+        """
         estimates = [failing.cell.fix for failing in self.cells if failing.cell.fix is not None]
         if not estimates:
             return ""
-        others = [_summary(cause.remedy) for each in estimates for cause in each.changes if cause.remedy != self.remedy]
+        others = [
+            _summary(cause.remedy)
+            for estimate in estimates
+            for cause in estimate.changes
+            if cause.remedy != self.remedy
+        ]
         effect = f"{self.cleared:,} of {count(len(estimates), 'failing cell')}"
         cleared = {failing.cell.scenario for failing in self.cells if is_cleared(failing.cell)}
         if cleared:
@@ -110,13 +121,18 @@ def objects_by_control(controls: Iterable[Control]) -> dict[str, set[str]]:
 
 
 def reporting_controls(cause: Cause, objects: Mapping[str, set[str]]) -> list[str]:
-    """Return the ids of the controls in `objects` that report a cause.
+    """Return the ids of the controls that report a cause. `objects` maps control ids to the objects of their findings.
 
-    A cause names several controls if it depends on the product which one reports it. Then only those count that have
-    a finding about its object. A single control may report the cause on another object, such as a workload's budget.
+    A cause names several controls if the product decides which of them reports it. In that case, only the controls with
+    a finding about the cause's object count. If a cause names a single control, any finding counts, because the control
+    may report the cause on another object, such as the workload's PodDisruptionBudget.
     """
     is_only = len(cause.controls) == 1
-    return [each for each in cause.controls if each in objects and (is_only or cause.object in objects[each])]
+    return [
+        control_id
+        for control_id in cause.controls
+        if control_id in objects and (is_only or cause.object in objects[control_id])
+    ]
 
 
 def fixable_rows(run: Run, rows: Sequence[Row]) -> Sequence[Row]:
@@ -161,14 +177,14 @@ def rank_fixes(rows: Sequence[Row], controls: Iterable[Control]) -> list[Fix]:
 
 
 def merge_fixes(by_environment: Mapping[str, Sequence[Fix]]) -> list[Fix]:
-    """Return the fixes of the environments in their order. One for the same objects in several is returned once.
+    """Return the fixes of all environments in order, merging those that have the same remedy and objects.
 
     Objects are compared without their namespace, in which environments often differ.
     """
     merged: dict[tuple[str, ...], Fix] = {}
     for name, fixes in by_environment.items():
         for fix in fixes:
-            key = fix.remedy, *sorted(each.rpartition("/")[2] for each in fix.objects)
+            key = fix.remedy, *sorted(reference.rpartition("/")[2] for reference in fix.objects)
             earlier = merged.get(key, Fix(fix.remedy, [], []))
             controls = list(dict.fromkeys([*earlier.controls, *fix.controls]))
             names = [*earlier.environments, name] if len(by_environment) > 1 else []

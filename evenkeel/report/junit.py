@@ -1,8 +1,10 @@
 """JUnit XML with a test suite per layer and one for the faults, and a test case per control or experiment.
 
-The failure matrix comes first, as properties. Its cells count through the controls that report their causes.
+The failure matrix comes first, as properties. Its cells are not test cases: a failing cell fails the controls that
+report its causes.
 
-A planned run has a test case per weakness. It fails, unless the weakness is accepted or not confirmed.
+A run with a plan of faults has a test case for each weakness. That case fails unless the weakness is accepted, is not
+confirmed, or is only advice.
 
 The verdict `fail` is a failure, and so is an `unknown` control in a strict run. All other verdicts except `pass` are
 reported as skipped, with their reason. An unfinished run gets an extra test case with an error, so that a partly
@@ -62,10 +64,12 @@ def render(run: Run) -> str:
 
 def _plan_cases(found: weaknesses.Weaknesses) -> list[Case]:
     """Return a case for each weakness, and one for everything that was not tested."""
-    cases = [_weakness_case(each, Verdict.FAIL) for each in found.to_fix]
-    cases += [_weakness_case(each, Verdict.WAIVED, f"Accepted by {each.accepted_by}.") for each in found.accepted]
+    cases = [_weakness_case(weakness, Verdict.FAIL) for weakness in found.to_fix]
+    cases += [
+        _weakness_case(weakness, Verdict.WAIVED, f"Accepted by {weakness.accepted_by}.") for weakness in found.accepted
+    ]
     cases += [_weakness_case(advice, Verdict.WAIVED, "This is advice.") for advice in found.advice]
-    cases += [_weakness_case(each, Verdict.UNKNOWN, weaknesses.doubt(each)) for each in found.unconfirmed]
+    cases += [_weakness_case(weakness, Verdict.UNKNOWN, weaknesses.doubt(weakness)) for weakness in found.unconfirmed]
     if found.untested:
         cases.append(Case("everything was tested", 0.0, "skipped", message=f"not tested: {'; '.join(found.untested)}"))
     return cases

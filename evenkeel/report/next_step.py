@@ -11,18 +11,25 @@ from evenkeel.report.environments import rows_of
 
 
 def describe(runs: Sequence[Run]) -> str:
-    """Return a command and what it does, for the runs that gate. It is empty if none would help."""
+    """Return a sentence that suggests the next command, or an empty string. `runs` are the runs that gate."""
     run = runs[0]
     if run.state is not State.FINISHED or run.problems:
         return ""
     paths = run.cluster.name.split(", ") if run.cluster.provider == "manifests" else []
     files = "" if "-" in paths else shlex.join(paths)
-    causes = (cause for each in runs for row in rows_of(each) for c in row.cells if c.fails for cause in c.causes[:1])
+    causes = (
+        cause
+        for gating_run in runs
+        for row in rows_of(gating_run)
+        for c in row.cells
+        if c.fails
+        for cause in c.causes[:1]
+    )
     if files and any(cause.patch for cause in causes):
         return f"`evenkeel fix {files}` shows the changes as a diff."
-    if failed := [each.control for each in environments.failures(runs) if each.control.layer != TESTS_LAYER]:
+    if failed := [failure.control for failure in environments.failures(runs) if failure.control.layer != TESTS_LAYER]:
         return f"`evenkeel explain {failed[0].id}` says why it matters, and what to do."
-    if any(each.summary.verdict is Verdict.FAIL for each in runs) or not any(
+    if any(gating_run.summary.verdict is Verdict.FAIL for gating_run in runs) or not any(
         map(environments.has_evaluated_services, runs)
     ):
         return ""

@@ -1,4 +1,4 @@
-"""Puts the weaknesses and the untested subjects of a planned run into words."""
+"""Describes the weaknesses that a planned run of faults found, and what the run did not test."""
 
 from __future__ import annotations
 
@@ -132,9 +132,9 @@ def remedy(weakness: Weakness) -> str:
 def untested_lines(untested: Iterable[Untested], prefix: str = "") -> list[str]:
     """Return one line for each reason, with the faults and the services that it applies to, without `prefix`."""
     subjects = defaultdict(list)
-    for each in untested:
-        subjects[each.reason].append(each.subject)
-    return [f"{_describe_subjects(each, prefix)}: {reason}" for reason, each in subjects.items()]
+    for test in untested:
+        subjects[test.reason].append(test.subject)
+    return [f"{_describe_subjects(of_reason, prefix)}: {reason}" for reason, of_reason in subjects.items()]
 
 
 def _describe_subjects(subjects: Iterable[Subject], prefix: str = "") -> str:
@@ -146,4 +146,6 @@ def _describe_subjects(subjects: Iterable[Subject], prefix: str = "") -> str:
     names = defaultdict(list)
     for name, of_name in kinds.items():
         names[", ".join(sorted(of_name))].append(name)
-    return "; ".join(f"{kind} ({join_truncated(sorted(each), MAX_NAMES)})" for kind, each in names.items())
+    return "; ".join(
+        f"{kind} ({join_truncated(sorted(subject_names), MAX_NAMES)})" for kind, subject_names in names.items()
+    )

@@ -133,11 +133,11 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
 
 
 def _weakness_points(run: Run) -> Iterator[SubjectResult]:
-    for each in run.plan.weaknesses if run.plan is not None else ():
+    for weakness in run.plan.weaknesses if run.plan is not None else ():
         yield SubjectResult(
-            subject=Subject(Kind.FINDING, each.kind.value, f"{each.workload} {each.dependency}".strip()),
-            verdict=Verdict.WAIVED if each.accepted_by else Verdict.FAIL,
-            title=each.evidence,
+            subject=Subject(Kind.FINDING, weakness.kind.value, f"{weakness.workload} {weakness.dependency}".strip()),
+            verdict=Verdict.WAIVED if weakness.accepted_by else Verdict.FAIL,
+            title=weakness.evidence,
         )
 
 

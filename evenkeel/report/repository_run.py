@@ -48,7 +48,7 @@ def combine(runs: Sequence[Run], exit_code: int) -> Run:
         state=last.state,
         finished=last.finished,
         cluster=whole if len(runs) > 1 else first.cluster,
-        environments=[each for run in runs for each in run.environments],
+        environments=[environment for run in runs for environment in run.environments],
         controls=controls,
         passed_tests=[name for name in first.passed_tests if all(name in run.passed_tests for run in runs)],
         matrix=_combine_matrices(runs),
@@ -108,10 +108,10 @@ def _combine_what_ifs(what_ifs: Sequence[tuple[Run, WhatIf]]) -> WhatIf | None:
 
 def _combine_coverages(coverages: Sequence[Coverage]) -> Coverage:
     return Coverage(
-        workloads=sum(each.workloads for each in coverages),
-        unknown_workloads=sum(each.unknown_workloads for each in coverages),
-        scaled_to_zero=sum(each.scaled_to_zero for each in coverages),
-        chart_defaults=sum(each.chart_defaults for each in coverages),
-        out_of_scope=sum(each.out_of_scope for each in coverages),
-        gaps=list(dict.fromkeys(gap for each in coverages for gap in each.gaps)),
+        workloads=sum(coverage.workloads for coverage in coverages),
+        unknown_workloads=sum(coverage.unknown_workloads for coverage in coverages),
+        scaled_to_zero=sum(coverage.scaled_to_zero for coverage in coverages),
+        chart_defaults=sum(coverage.chart_defaults for coverage in coverages),
+        out_of_scope=sum(coverage.out_of_scope for coverage in coverages),
+        gaps=list(dict.fromkeys(gap for coverage in coverages for gap in coverage.gaps)),
     )

@@ -1,4 +1,4 @@
-"""The team and namespace of each part of the HTML report, by which its filter selects."""
+"""Finds the team and namespace of each element of the HTML report, so that the page can be filtered by them."""
 
 from __future__ import annotations
 

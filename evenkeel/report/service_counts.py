@@ -1,7 +1,7 @@
-"""Counts the services of a failure matrix as their owner would.
+"""Counts the services of a failure matrix, so that a workload with several rows is counted once.
 
-A workload can have several rows, such as a database with one Service for its primary and one for its standbys. Those
-rows are one service, which is affected if any of them is.
+For example, a database may have one Service for its primary and one for its standbys. Those rows count as one service,
+which is affected if any of its rows is.
 """
 
 from __future__ import annotations

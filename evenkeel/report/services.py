@@ -1,4 +1,4 @@
-"""Puts into words which services were tested, which were only reachable, and what would test those."""
+"""Describes which services were tested, which were only checked for reachability, and how to test the latter."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The keys of pytest's `config.stash` at which other plugins leave their part of a run for the recorder."""
+"""The keys in pytest's `config.stash` under which other plugins store results for the recorder to add to the run."""
 
 from __future__ import annotations
 

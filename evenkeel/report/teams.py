@@ -1,4 +1,4 @@
-"""Totals by team. A team is the owner that an object's labels or annotations name."""
+"""Totals the results of a run by team. An object's team is the owner that its labels or annotations name."""
 
 from __future__ import annotations
 

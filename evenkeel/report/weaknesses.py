@@ -39,9 +39,11 @@ class Weaknesses:
     def remarks(self) -> dict[str, Sequence[str]]:
         """The lines about everything but `to_fix`, by their title. Titles without lines are left out."""
         remarks: dict[str, Sequence[str]] = {
-            "Not confirmed": [f"{with_evidence(each)} {doubt(each)}" for each in self.unconfirmed],
+            "Not confirmed": [f"{with_evidence(weakness)} {doubt(weakness)}" for weakness in self.unconfirmed],
             "Advice": [with_remedy(weakness) for weakness in self.advice],
-            "Accepted": [f"{with_evidence(each)} Accepted by {each.accepted_by}." for each in self.accepted],
+            "Accepted": [
+                f"{with_evidence(weakness)} Accepted by {weakness.accepted_by}." for weakness in self.accepted
+            ],
             services.TITLE: services.untested_lines(self.run.services),
             UNTESTED_TITLE: self.untested,
             "Notes": self.notes,
@@ -50,21 +52,27 @@ class Weaknesses:
 
     def of_row(self, row: Row) -> list[tuple[int, Weakness]]:
         """Return the weaknesses to fix in a service, each with its position from 1."""
-        return [(number, each) for number, each in enumerate(self.to_fix, 1) if each.service == row.name]
+        return [(number, weakness) for number, weakness in enumerate(self.to_fix, 1) if weakness.service == row.name]
 
     def of_cell(self, row: Row, cell: Cell) -> list[tuple[int, Weakness]]:
-        """Return those of `of_row` that the cell's fault revealed in the service's own pods."""
-        return [(number, each) for number, each in self.of_row(row) if self._is_in(each, row, cell)]
+        """Return the entries of `of_row` that the cell's fault revealed in the service itself, not in a dependency."""
+        return [(number, weakness) for number, weakness in self.of_row(row) if self._is_in(weakness, row, cell)]
 
     def cell_label(self, row: Row, cell: Cell) -> str:
         """Return a label for a cell whose fault revealed a weakness in the service's own pods, or an empty string."""
         groups = {"weakness": self.to_fix, "suspected weakness": self.unconfirmed, "accepted weakness": self.accepted}
-        return next((label for label, group in groups.items() for each in group if self._is_in(each, row, cell)), "")
+        return next(
+            (label for label, group in groups.items() for weakness in group if self._is_in(weakness, row, cell)), ""
+        )
 
     def _is_in(self, weakness: Weakness, row: Row, cell: Cell) -> bool:
         if weakness.service != row.name or weakness.dependency or not cell.fault:
             return False
-        return any(each.fault == cell.fault for n, each in enumerate(self.run.experiments) if n in weakness.experiments)
+        return any(
+            experiment.fault == cell.fault
+            for n, experiment in enumerate(self.run.experiments)
+            if n in weakness.experiments
+        )
 
     def baseline_line(self, weakness: Weakness) -> str:
         """Return the line that accepts a weakness for as long as `evenkeel init` would."""
@@ -73,14 +81,14 @@ class Weaknesses:
 
 
 def of_run(run: Run) -> Weaknesses:
-    """Return the weaknesses of a run. Those of one rank keep their order."""
+    """Return the weaknesses of a run, grouped by status. Weaknesses that do equal harm keep their order."""
     planned = run.plan or PlanResult()
     confirmed = sorted(planned.weaknesses, key=_least_harm)
     harmful = {found.key for found in confirmed if not found.is_advice}
     return Weaknesses(
         run,
-        to_fix=[each for each in confirmed if not each.accepted_by],
-        accepted=[each for each in confirmed if each.is_excused],
+        to_fix=[weakness for weakness in confirmed if not weakness.accepted_by],
+        accepted=[weakness for weakness in confirmed if weakness.is_excused],
         advice=[found for found in confirmed if found.key not in harmful],
         unconfirmed=planned.unconfirmed,
         notes=planned.notes,

@@ -150,7 +150,9 @@ def describe_waiver(finding: Finding) -> str:
 
 def debt_findings(controls: Iterable[Control]) -> list[tuple[Control, list[Finding]]]:
     """Return the controls that have findings in the baseline, each with those findings."""
-    pairs = ((each, [f for f in each.findings if f.waiver is not None and f.waiver.baseline]) for each in controls)
+    pairs = (
+        (control, [f for f in control.findings if f.waiver is not None and f.waiver.baseline]) for control in controls
+    )
     return [(control, findings) for control, findings in pairs if findings]
 
 
@@ -250,9 +252,12 @@ def headline(run: Run) -> str:
 
 
 def _describe_plan(run: Run, plan: PlanResult) -> str:
-    """Count the weaknesses and the tests. If none is to be fixed, whatever stands against a pass comes first."""
-    done = [each.subject for each in plan.tested if each.verdict is not Verdict.UNKNOWN]
-    tests = f"{count(len(done), 'test')} of {count(len({each.service for each in done}), 'service')}"
+    """Return the headline of a planned run, with the numbers of weaknesses and tests.
+
+    If there is no weakness to fix, the headline starts with whatever keeps the run from being a full pass.
+    """
+    done = [test.subject for test in plan.tested if test.verdict is not Verdict.UNKNOWN]
+    tests = f"{count(len(done), 'test')} of {count(len({subject.service for subject in done}), 'service')}"
     accepted = sum(weakness.is_excused for weakness in plan.weaknesses)
     to_fix = sum(not weakness.accepted_by for weakness in plan.weaknesses)
     has_only_tests = not (plan.tested or plan.untested) and (
@@ -286,7 +291,7 @@ def with_part(run: Run, sentence: str) -> str:
 
 def experiment_noun(run: Run) -> str:
     """Return what the run's experiments are called in totals: faults, unless none of them was injected."""
-    only_observed = run.experiments and all(each.observed is not None for each in run.experiments)
+    only_observed = run.experiments and all(experiment.observed is not None for experiment in run.experiments)
     return "observed event" if only_observed else "fault"
 
 

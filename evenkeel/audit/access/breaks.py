@@ -1,4 +1,4 @@
-"""Reports what the model has found on the path of a request as the findings of a control."""
+"""Reports breaks as the findings of a control. A break is a problem that the model found on the path of a request."""
 
 from __future__ import annotations
 
@@ -9,27 +9,37 @@ from evenkeel.model.reachability.request import Break, Certainty
 
 
 def report_breaks(expect: Expect, breaks: Iterable[Break]) -> None:
-    """Record a finding that counts for each break that is at least likely, and the others as uncertain.
+    """Record each break that is at least likely as a failing finding, and each less certain break as uncertain.
 
-    A break that several requests meet is reported once.
+    A break that lies on the path of several requests is reported once, with its highest certainty.
     """
     distinct: dict[tuple[str, str, str], Break] = {}
-    for each in sorted(breaks, key=lambda each: -each.certainty):
-        distinct.setdefault((each.subject.reference, each.path, each.target or each.what), each)
-    for each in distinct.values():
-        if each.certainty < Certainty.LIKELY:
-            expect.uncertain(each.subject, each.what)
-        elif each.missing is not None:
-            kinds, namespace = each.missing
+    for path_break in sorted(breaks, key=lambda candidate: -candidate.certainty):
+        distinct.setdefault(
+            (path_break.subject.reference, path_break.path, path_break.target or path_break.what), path_break
+        )
+    for path_break in distinct.values():
+        if path_break.certainty < Certainty.LIKELY:
+            expect.uncertain(path_break.subject, path_break.what)
+        elif path_break.missing is not None:
+            kinds, namespace = path_break.missing
             expect.present(
-                each.subject,
+                path_break.subject,
                 False,
-                each.what,
-                path=each.path,
-                value=each.value,
-                target=each.target,
+                path_break.what,
+                path=path_break.path,
+                value=path_break.value,
+                target=path_break.target,
                 kinds=kinds,
                 namespaces=[namespace],
             )
         else:
-            expect(each.subject, False, each.what, path=each.path, value=each.value, target=each.target, broken=True)
+            expect(
+                path_break.subject,
+                False,
+                path_break.what,
+                path=path_break.path,
+                value=path_break.value,
+                target=path_break.target,
+                broken=True,
+            )

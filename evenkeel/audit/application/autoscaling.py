@@ -1,4 +1,4 @@
-"""Autoscalers and their targets."""
+"""The view of HorizontalPodAutoscalers and KEDA ScaledObjects, and of the workloads that they scale."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Finds liveness probes that restart a healthy container: with a dependency, under load, or during a recovery."""
+"""Finds liveness probes that would restart a healthy container.
+
+That can happen when a dependency of the container fails, when the container is under load, or while it recovers.
+"""
 
 from __future__ import annotations
 
@@ -92,11 +95,14 @@ def _dependency_risks(workload: Workload, container: Container, probe: Probe) ->
 
 
 def _other_hosts(workload: Workload, container: Container, probe: Probe, text: str) -> Iterator[Risk]:
-    """Only the names of Services and variables are quoted, because a command may hold a credential."""
+    """Yield a risk for each host that the probe contacts instead of its own container.
+
+    The messages quote only the names of Services and variables, because the probe's command may contain a credential.
+    """
     action = probe.http_get or probe.tcp_socket
     hosts = [action.host] if action is not None and action.host else []
     if probe.exec is not None:
-        values = {each.name: each.value for each in container.env or () if 0 < len(each.value) < 300}
+        values = {variable.name: variable.value for variable in container.env or () if 0 < len(variable.value) < 300}
         command = _VARIABLE.sub(lambda match: values.get(match[1], match[0]), text[:4_000])
         hosts = [*_URL_HOST.findall(command), *map("".join, _CLIENT_HOST.findall(command))]
         if re.search(r"--resolve|--connect-to|--unix-socket", command):
@@ -104,7 +110,7 @@ def _other_hosts(workload: Workload, container: Container, probe: Probe, text: s
         for name in filter(_STORE_SETTING.search, _VARIABLE.findall(command)):
             if program_state_sign(workload) is None:
                 yield Risk(f"connects to the server in {name}", any(name in host for host in hosts))
-    for host in (each for each in hosts if not _LOCAL_HOST.fullmatch(each) and "$" not in each):
+    for host in (candidate for candidate in hosts if not _LOCAL_HOST.fullmatch(candidate) and "$" not in candidate):
         name, namespace = [*host.split("."), workload.namespace][:2]
         is_read = workload.snapshot.has_namespace(namespace)
         service = workload.snapshot.get_object(Service, namespace, name) if is_read else None
@@ -117,7 +123,7 @@ def _other_hosts(workload: Workload, container: Container, probe: Probe, text: s
 
 def _store_setting(workload: Workload, container: Container) -> str:
     """Return the name of a variable or ConfigMap key with the address of a data store outside the pod, or ""."""
-    settings = [(each.name, each.value) for each in container.env or ()]
+    settings = [(variable.name, variable.value) for variable in container.env or ()]
     settings += [(key, text) for _, key, text in config_map_entries(workload)]
     for name, value in settings:
         if (_STORE_SETTING.search(name) or _STORE_URL.search(value)) and not _LOCAL_STORE.search(value):

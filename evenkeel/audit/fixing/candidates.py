@@ -1,4 +1,4 @@
-"""Reads from an audit which causes should be fixed."""
+"""Selects the causes of outages in an audit that `evenkeel fix` should try to fix."""
 
 from __future__ import annotations
 

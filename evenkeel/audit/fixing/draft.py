@@ -1,4 +1,7 @@
-"""Edits of files that are not yet in the workspace. Until they are, the locations of the last render stay valid."""
+"""Holds edits of files in memory, before they are written to the workspace.
+
+The files on disk stay unchanged meanwhile, so the file and line that the last render gave each object remain valid.
+"""
 
 from __future__ import annotations
 
@@ -103,7 +106,7 @@ class Draft:
     def template_of(self, document: Document) -> Manifest | None:
         """Return the OpenShift Template that a rendered object comes from, if any."""
         written = (Document(content, document.location) for content in self._written_at(document))
-        return next((each.content for each in written if openshift_template.is_template(each)), None)
+        return next((candidate.content for candidate in written if openshift_template.is_template(candidate)), None)
 
     def edit_object(self, source: SourceObject, change: Callable[[Manifest], Manifest]) -> None:
         """Replace an object by `change(object)`."""

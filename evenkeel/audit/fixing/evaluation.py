@@ -55,7 +55,9 @@ class Evaluator:
     _runs: dict[tuple[str, bool, bytes], Run] = field(default_factory=dict)
 
     def evaluate(self) -> State:
-        """Return the environments as the files are now.
+        """Render and audit the environments from the current files of the workspace, and return them by name.
+
+        With `whole_repository`, the other environments that share a file with them are included, as "/NAME".
 
         Raises:
             FixError: The paths hold nothing but cluster dumps.
@@ -63,10 +65,10 @@ class Evaluator:
         environments = [e for e in self._in_paths() if not e.snapshot.live]
         if not environments:
             raise FixError(NO_SOURCE)
-        chosen = {each.name for each in select_environments(environments, self.patterns)}
+        chosen = {match.name for match in select_environments(environments, self.patterns)}
         others = self._others(environments) if self.whole_repository else []
         if not self.kubernetes_version and not self.version_bound:
-            self.version_bound = cluster_version.upper_bound(each.snapshot for each in (*environments, *others))
+            self.version_bound = cluster_version.upper_bound(rendered.snapshot for rendered in (*environments, *others))
         state = {}
         for environment in map(self._as_declared, environments):
             run = self._run(environment)
@@ -84,12 +86,12 @@ class Evaluator:
     def may_affect_others(self, state: State) -> bool:
         """Return whether environments outside the paths may use a file that a fix could change.
 
-        That is so if a kustomization elsewhere includes something in the paths, if they install from elsewhere, or
-        if something elsewhere may install one of their charts.
+        That is the case if a kustomization elsewhere includes something in the paths, if the environments in the paths
+        install something from elsewhere, or if something elsewhere may install one of their charts.
         """
         if self.declaration is not None:
             return not self.declaration.environments.keys() <= {
-                name for name, each in state.items() if each.environment.is_declared
+                name for name, candidate in state.items() if candidate.environment.is_declared
             }
         values = self.repository.options.values
         if any(file.name == "values.yaml" and file.with_name("Chart.yaml").exists() for file in values):
@@ -97,7 +99,9 @@ class Evaluator:
         if self.repository.root in self.paths:
             return False
         documents = [document for audited in state.values() for document in audited.environment.documents.values()]
-        charts = {layer.chart.name for each in documents for layer in each.layers if isinstance(layer, HelmValues)}
+        charts = {
+            layer.chart.name for rendered in documents for layer in rendered.layers if isinstance(layer, HelmValues)
+        }
         if charts and any(name in text for text in self._installers_elsewhere() for name in charts):
             return True
         for document in documents:
@@ -118,33 +122,45 @@ class Evaluator:
         return rendering.render_selected(self.declaration, self._declared_in_paths, self.patterns)
 
     def _others(self, own: Sequence[Environment]) -> list[Environment]:
-        """Return the other environments that share a file with these. Of declared ones, only such are rendered."""
-        files = {path for each in own for path in each.inputs}
+        """Return the environments of the repository that share an input file with those in `own`.
+
+        If the policy declares the environments, only those that may read such a file are rendered.
+        """
+        files = {path for environment in own for path in environment.inputs}
         if self.declaration is None:
             others = discover([self.repository.root], self._options_for_others)
         else:
             names = self._sharing if self._sharing is not None else _may_read(self.declaration, files)
             others = rendering.render(
                 self.declaration,
-                [name for name in names if not any(each.is_declared and each.name == name for each in own)],
+                [
+                    name
+                    for name in names
+                    if not any(environment.is_declared and environment.name == name for environment in own)
+                ],
             )
         if self._sharing is None:
             self._sharing = [
-                each.name for each in others if not each.snapshot.live and not files.isdisjoint(each.inputs)
+                other.name for other in others if not other.snapshot.live and not files.isdisjoint(other.inputs)
             ]
-        return [each for each in others if each.name in self._sharing]
+        return [other for other in others if other.name in self._sharing]
 
     @cached_property
     def _options_for_others(self) -> RenderOptions:
         return replace(self.repository.options, values=(), set_values=())
 
     def _as_declared(self, environment: Environment) -> Environment:
-        """Add what its objects do not say. The snapshot is copied, because it may have cached results without that."""
+        """Return the environment with two settings that manifests lack: the Kubernetes version, and `--scale`.
+
+        The snapshot is copied, because the original may have cached results that were computed without them.
+        """
         snapshot = environment.snapshot.with_objects(environment.snapshot.objects)
         if version := f"1.{self.version_bound.minor}" if self.version_bound else self.kubernetes_version:
             snapshot.cluster["version"] = version
         pinned = snapshot.pinned_by_chart  # only a hint that one pod is intended, which the user's word overrides
-        snapshot.pinned_by_chart = frozenset(each for each in pinned if not second_pods.is_named(each, self.scale))
+        snapshot.pinned_by_chart = frozenset(
+            reference for reference in pinned if not second_pods.is_named(reference, self.scale)
+        )
         return replace(environment, snapshot=snapshot)
 
     def _is_selected(self, path: Path) -> bool:
@@ -171,8 +187,10 @@ class Evaluator:
 
 
 def _may_read(declaration: Declaration, files: set[Path]) -> list[str]:
+    """Return the names of the declared environments that may read one of the `files`."""
     places = {
-        name: inputs.possible_inputs(declaration.repository, each) for name, each in declaration.environments.items()
+        name: inputs.possible_inputs(declaration.repository, declared)
+        for name, declared in declaration.environments.items()
     }
     return [name for name in places if any(inputs.is_within(file, places[name]) for file in files)]
 

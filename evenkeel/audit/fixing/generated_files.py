@@ -1,4 +1,4 @@
-"""Recognizes files that a program writes, and would overwrite together with a fix."""
+"""Recognizes generated files. A fix in such a file would be lost the next time that the file is generated."""
 
 from __future__ import annotations
 
@@ -41,7 +41,10 @@ def source(file: Path, text: str, root: Path) -> str:
 
 
 def _has_generated_attribute(file: Path, root: Path) -> bool:
-    """The last matching line of the innermost file decides. Source: Git documentation, "gitattributes"."""
+    """Return whether a .gitattributes file marks `file` as generated.
+
+    The last matching line of the innermost such file decides. Source: Git documentation, "gitattributes".
+    """
     for directory in (parent for parent in file.parents if parent.is_relative_to(root)):
         attributes_file = directory / ".gitattributes"
         if not attributes_file.is_file() or attributes_file.is_symlink():
@@ -49,7 +52,7 @@ def _has_generated_attribute(file: Path, root: Path) -> bool:
         for line in reversed(bounded_file.read_text(attributes_file).splitlines()):
             pattern, *attributes = line.split() or [""]
             subject = file.relative_to(directory).as_posix() if "/" in pattern else file.name
-            values = [_GENERATED_ATTRIBUTE[each] for each in attributes if each in _GENERATED_ATTRIBUTE]
+            values = [_GENERATED_ATTRIBUTE[attribute] for attribute in attributes if attribute in _GENERATED_ATTRIBUTE]
             if values and fnmatchcase(subject, pattern.lstrip("/")):
                 return values[-1]
     return False

@@ -1,4 +1,4 @@
-"""Finds Helm values that make a fix, and proves by rendering that they change nothing else."""
+"""Finds the Helm values that apply a fix, and renders the chart to prove that they change nothing else."""
 
 from __future__ import annotations
 
@@ -160,15 +160,19 @@ class _Proof:
         return any(budget in workloads for budget in budgets)
 
     def _portable(self, path: FieldPath, value: Any) -> Any:
-        """Return spread constraints that hold for any name of the release, which a values file does not determine."""
+        """Return `value` in a form that works for any release name, because a values file does not set that name.
+
+        Only topology spread constraints are changed. Labels that depend on the release are removed from their
+        selectors, and are listed in `matchLabelKeys` unless the constraint already has that field.
+        """
         if path != SPREAD_CONSTRAINTS or self.release.editable is None or self.release.editable.path:
             return value
         renamed = helm.render(self.repository, replace(self.release, name="other", namespace="other")).documents
-        selectors = [value_at(each.content, ("spec", "selector", "matchLabels")) for each in renamed]
+        selectors = [value_at(document.content, ("spec", "selector", "matchLabels")) for document in renamed]
         constraints = []
         for constraint in value:
             labels = value_at(constraint, ("labelSelector", "matchLabels")) or {}
-            stable = {k: v for k, v in labels.items() if any(value_at(each, (k,)) == v for each in selectors)}
+            stable = {k: v for k, v in labels.items() if any(value_at(selector, (k,)) == v for selector in selectors)}
             if labels and not stable:  # where matchLabelKeys is ignored, an empty selector would match every pod
                 raise EditError("the labels of its pods depend on the release, so no value can select them")
             portable = with_value(constraint, ("labelSelector", "matchLabels"), stable)
@@ -281,15 +285,25 @@ class _Proof:
         return {key: paths for key, paths in added.items() if paths}
 
     def _changes_only(self, after: _Objects, path: FieldPath) -> bool:
-        """Return whether only the field at `path` of the target differs. Many charts add a budget to two replicas."""
+        """Return whether the render `after` changes nothing but the target's field at `path`.
+
+        Some side effects are tolerated: values that differ in every render, checksums, and a new PodDisruptionBudget
+        for the target, which many charts add when there are two replicas. Any other is noted in `side_effect`.
+        """
         random_kinds = {kind for kind, _, _ in self.before.keys() ^ self.again.keys()}
         for key in sorted(self.before.keys() | after.keys()):
             if key in self.before and key in after:
                 random = set(merging.changed_paths(self.before[key], self.again.get(key)))
                 changed = set(merging.changed_paths(self.before[key], after[key])) - random
                 allowed = self._may_change(key, path)
-                unrelated = [each for each in changed if not any(each[: len(start)] == start for start in allowed)]
-                is_expected = all(each[-1:] and str(each[-1]).startswith("checksum") for each in unrelated)
+                unrelated = [
+                    field_path
+                    for field_path in changed
+                    if not any(field_path[: len(start)] == start for start in allowed)
+                ]
+                is_expected = all(
+                    field_path[-1:] and str(field_path[-1]).startswith("checksum") for field_path in unrelated
+                )
             else:
                 is_expected = key[0] in random_kinds or (key in after and self._is_own_budget(after[key]))
             if not is_expected:

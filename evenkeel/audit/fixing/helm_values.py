@@ -1,4 +1,4 @@
-"""Guesses which values of a chart could make a change. Only a render can tell whether one does."""
+"""Guesses which values of a Helm chart could apply a fix. `helm_proof` tests the guesses by rendering the chart."""
 
 from __future__ import annotations
 

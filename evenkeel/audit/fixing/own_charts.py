@@ -1,4 +1,4 @@
-"""Decides whether a chart is the repository's own, and writes a template for a disruption budget in it."""
+"""Decides whether a chart is maintained in the repository, and writes a PodDisruptionBudget template for it."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ def copy_sign(repository: Repository, chart: Path) -> str:
 
     A copy must not be edited, because its next update would undo the change.
     """
-    for parent in (each for each in chart.parents if each.is_relative_to(repository.root)):
+    for parent in (ancestor for ancestor in chart.parents if ancestor.is_relative_to(repository.root)):
         for file in (parent / name for name in _VENDORING_FILES):
             directories = re.findall(r"(?:path|directory)\s*[:=]\s*(\S+)", _text(repository, file))
-            if any(chart.is_relative_to(parent / each.strip("\"'")) for each in directories):
+            if any(chart.is_relative_to(parent / directory.strip("\"'")) for directory in directories):
                 return f"{repository.label(file)} lists it"
     keys = list(_metadata(repository, chart))
     if "description" in keys and keys == sorted(keys):  # Helm sorts the keys; `helm create` and people don't

@@ -1,7 +1,8 @@
 """Decides where a fix is written: in the manifest, in one of the overlays that include it, or in Helm values.
 
-A change goes as far in as possible, so that it is made once. It never goes into a layer that an environment without
-the problem uses, nor below a layer that would override it.
+A fix is written as close to the original manifest as possible, so that one edit serves several environments. It is
+never written to a layer that is shared with an environment that does not have the problem, nor to a layer that an outer
+layer would override.
 """
 
 from __future__ import annotations
@@ -125,10 +126,11 @@ class Editor:
                 return
 
     def _add_object(self, fix: Fix) -> None:
+        """Add the new object of a fix after the manifest that it belongs to, or as a resource of an overlay."""
         document = fix.document
         manifest = fix.patch.manifest
         documents = self.state[fix.environment].documents.values()
-        if any(each.kind == manifest["kind"] and _same_name(each, document) for each in documents):
+        if any(existing.kind == manifest["kind"] and _same_name(existing, document) for existing in documents):
             raise EditError(f"a {manifest['kind']} of that name exists, but does not select its pods")
         source = self.draft.source_of(document)
         layer = self._unshared(fix, document, [*_overlay_files(document)] or [None])[0]
@@ -161,9 +163,10 @@ class Editor:
             self.draft.edit_object(source, lambda content: _with_values(content, layer.path, values))
 
     def _add_template(self, fix: Fix, layer: HelmValues) -> bool:
-        """Add a budget to the repository's own chart, and return whether that was possible.
+        """Add a PodDisruptionBudget template to the repository's own chart, and return whether that was possible.
 
-        With values from the command line the chart stays as it is, because its other releases are not rendered.
+        If Helm values were given on the command line, the chart is not edited, because its other releases are not
+        rendered and so can't be checked.
         """
         repository, template = self.draft.repository, fix.document.location.file
         if (
@@ -177,7 +180,10 @@ class Editor:
             return False
         names = ("pdb.yaml", f"{template.stem}-pdb.yaml", f"{template.stem}-{fix.document.location.line}-pdb.yaml")
         files = (template.with_name(name) for name in names)
-        file = next((each for each in files if not os.path.lexists(each) and each not in self.draft.texts), None)
+        file = next(
+            (candidate for candidate in files if not os.path.lexists(candidate) and candidate not in self.draft.texts),
+            None,
+        )
         if file is None:
             return False
         self.draft.check_editable(template)
@@ -203,7 +209,10 @@ class Editor:
         return located[0]
 
     def _unshared(self, fix: Fix, document: Document, layers: Sequence[Path | None]) -> list[Path | None]:
-        """Return the layers that only environments with the same problem use. None stands for the manifest itself."""
+        """Return those `layers` that can be edited without affecting an environment that does not have the problem.
+
+        A layer is a kustomization file, or None for the manifest itself. Raises `EditError` if no layer qualifies.
+        """
         same = [p for p in self.problems if _same_change(p, fix) and _same_source(p, fix)]
         if document is fix.document:
             affected = {_use(problem.environment, problem.document) for problem in same}
@@ -222,7 +231,9 @@ class Editor:
         indifferent = self._single_pods[document.location] if is_for_several and not adds_replicas(fix.patch) else set()
         for uses in (unaffected, unaffected - indifferent):
             if unshared := [
-                each for each in editable if not any(each is None or each.parent in use[1] for use in uses)
+                candidate
+                for candidate in editable
+                if not any(candidate is None or candidate.parent in use[1] for use in uses)
             ]:
                 return unshared
         name = self.draft.repository.label(layers[-1] or document.location.file)
@@ -246,7 +257,7 @@ class Editor:
             except SourceError:
                 self._builds[directory] = []
         same = [d for d in self._builds[directory] if (d.location, d.kind) == (document.location, document.kind)]
-        named = [each.content for each in same if len(same) == 1 or each.name in document.name]
+        named = [built.content for built in same if len(same) == 1 or built.name in document.name]
         self.received[key] = max(named, key=lambda content: len(name_of(content)), default=None)
         return self.received[key]
 
@@ -292,7 +303,10 @@ def _for_layer(body: Manifest, workload: Manifest) -> Manifest:
     constraints = value_at(body, SPREAD_CONSTRAINTS)
     if not constraints:
         return body
-    adapted = [{**each, "labelSelector": _selector_for_layer(each["labelSelector"], workload)} for each in constraints]
+    adapted = [
+        {**constraint, "labelSelector": _selector_for_layer(constraint["labelSelector"], workload)}
+        for constraint in constraints
+    ]
     patched: Manifest = with_value(body, SPREAD_CONSTRAINTS, adapted)
     return patched
 

@@ -1,4 +1,4 @@
-"""The entry point of `evenkeel fix`: from paths to changes, which are not written yet."""
+"""The entry point of `evenkeel fix`. It takes paths and returns the proposed changes, without writing them."""
 
 from __future__ import annotations
 
@@ -84,9 +84,9 @@ def propose(
 ) -> Proposal:
     """Return the fixes for the environments in `paths`. They are tried on a copy, and no file is changed.
 
-    `environments` are the patterns of `--environment`. The other environments are left as they are. `scale` has
-    patterns for the NAMESPACE/NAME of the workloads that, by the user's word, may run as two pods. `policy` is
-    the value of `--policy`.
+    `environments` are the patterns of `--environment`, and environments that match none of them are left as they are.
+    `scale` has the NAMESPACE/NAME patterns of the workloads that the user allows to run as two pods. `policy` is the
+    value of `--policy`.
 
     Raises:
         FixError: The input has no source that could be edited.
@@ -106,7 +106,11 @@ def propose(
         evaluator = Evaluator(repository, copied_paths, environments, audit, progress, scale, kubernetes_version)
         evaluator.declaration = declaration and replace(declaration, repository=repository)
         before = evaluator.evaluate()
-        report_only = [name for name, each in before.items() if not each.selected and not each.excluded]
+        report_only = [
+            name
+            for name, audited_environment in before.items()
+            if not audited_environment.selected and not audited_environment.excluded
+        ]
         if evaluator.may_affect_others(before):
             evaluator.whole_repository = True
             before = evaluator.evaluate()
@@ -126,7 +130,7 @@ def propose(
             search.timed_out,
             search.fixes,
             search.to_paste,
-            [each.name for each in changed],
+            [environment.name for environment in changed],
             search.substitutes,
             evaluator.version_bound,
             _charts_to_release(copy, changed),
@@ -134,13 +138,16 @@ def propose(
 
 
 def _changed_environments(before: State, after: State) -> list[Environment]:
-    """Those in the paths may be there twice, the second time with a slash and their name in the whole repository."""
-    changed = {name: each for name, each in before.items() if verification.is_changed(each, after[name])}
-    named = {each.environment.source_paths for name, each in changed.items() if not name.startswith("/")}
+    """Return the environments that the fixes change, each once.
+
+    A state may hold an environment twice: under its name within the paths, and as "/NAME" in the whole repository.
+    """
+    changed = {name: audited for name, audited in before.items() if verification.is_changed(audited, after[name])}
+    named = {audited.environment.source_paths for name, audited in changed.items() if not name.startswith("/")}
     return [
-        each.environment
-        for name, each in changed.items()
-        if not name.startswith("/") or each.environment.source_paths not in named
+        audited.environment
+        for name, audited in changed.items()
+        if not name.startswith("/") or audited.environment.source_paths not in named
     ]
 
 
@@ -148,7 +155,7 @@ def _charts_to_release(copy: Workspace, environments: Sequence[Environment]) -> 
     names: dict[Path, list[str]] = {}
     for environment in environments:
         layers = filter(None, map(helm_layer, environment.documents.values()))
-        for chart in dict.fromkeys(each.chart for each in layers if _takes_edit_by_version(each, copy.edits)):
+        for chart in dict.fromkeys(layer.chart for layer in layers if _takes_edit_by_version(layer, copy.edits)):
             names.setdefault(chart.relative_to(copy.root), []).append(environment.name)
     return names
 

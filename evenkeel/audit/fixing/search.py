@@ -1,8 +1,9 @@
 """Finds the largest set of fixes that improves the audit and makes nothing worse.
 
-All fixes are tried at once, because each evaluation renders the repository. Only if the result is worse somewhere are
-the objects under suspicion taken out, or the set is halved if there is no suspect. When time gets short, the objects
-whose fixes look good are settled first, so that the time limit does not leave an empty diff.
+All fixes are first tried together, because every trial has to render the repository. If the trial makes something
+worse, the fixes of the objects that are suspected of causing it are removed, and the rest is tried again. If no object
+is suspected, the set is split in half. When time gets short, the objects whose fixes look good are tried and accepted
+first, so that reaching the time limit does not leave an empty diff.
 """
 
 from __future__ import annotations
@@ -82,13 +83,17 @@ class Search:
                 self.to_paste += [fix for fix in earlier_to_paste if fix.key not in self.applied]
 
     def _is_asked_for(self, fix: Fix) -> bool:
-        """A declared environment is rendered whole, although the user may have named only one of its sources."""
+        """Return whether the fix belongs to a selected environment, and to the paths that the user has named.
+
+        The paths must be checked because a declared environment is rendered whole, even if the user has named only one
+        of its sources.
+        """
         audited, paths = self.state[fix.environment], self.evaluator.paths
         sources = map(self.workspace.root.joinpath, audited.environment.source_paths)
         others = [source for source in sources if not any(map(source.is_relative_to, paths))]
         if not (audited.environment.is_declared and others):
             return audited.selected
-        layers = (each.directory if isinstance(each, Overlay) else each.chart for each in fix.document.layers)
+        layers = (layer.directory if isinstance(layer, Overlay) else layer.chart for layer in fix.document.layers)
         places = [fix.document.location.file, *layers]
         return audited.selected and any(place.is_relative_to(path) for place in places for path in paths)
 
@@ -101,7 +106,11 @@ class Search:
 
     def _promising(self, trial: _Trial, blamed: Collection[Subject]) -> list[Subject]:
         """Return the objects whose fixes improved something in a rejected trial, and are not blamed for its failure."""
-        improved = {subject for each in verification.improvements(self.state, trial.state) for subject in each.subjects}
+        improved = {
+            subject
+            for improvement in verification.improvements(self.state, trial.state)
+            for subject in improvement.subjects
+        }
         edited = dict.fromkeys(key.subject for key in trial.files)
         return [subject for subject in edited if subject in improved and subject not in blamed]
 
@@ -152,7 +161,7 @@ class Search:
             return None
         if not regressions:
             improvements = verification.improvements(self.state, trial.state)
-            unimproved = edited - {subject for each in improvements for subject in each.subjects}
+            unimproved = edited - {subject for improvement in improvements for subject in improvement.subjects}
             blamed = dict.fromkeys(
                 unimproved, Regression("no cell would improve until its other causes, or its dependencies, are fixed")
             )
@@ -202,9 +211,13 @@ def _all_fixes(state: State) -> Iterator[Fix]:
 
 
 def _write(editor: Editor, fixes: Sequence[Fix], trial: _Trial, has_time: Callable[[], bool]) -> None:
-    """Write fixes. One for a manifest or template that was just fixed for another use of it waits for the render."""
+    """Write the fixes while there is time, and record in `trial` which were written and which failed.
+
+    A fix is skipped if an earlier edit of the same manifest or template may have made it already. The next render shows
+    whether it is still needed.
+    """
     written: dict[tuple[Location, str], Fix] = {}
-    for fix in sorted(fixes, key=lambda each: not _edits_chart_defaults(each)):
+    for fix in sorted(fixes, key=lambda candidate: not _edits_chart_defaults(candidate)):
         if not has_time():
             return
         earlier = written.get((fix.document.location, fix.cause.remedy))

@@ -1,4 +1,8 @@
-"""Decides which workloads may get a second pod. A manifest does not show that a program runs scheduled tasks."""
+"""Decides which single-pod workloads may be scaled to two pods.
+
+A second pod can do harm, for example by running scheduled tasks twice, and a manifest does not show that. A workload is
+therefore scaled only if there is evidence that it tolerates a second pod.
+"""
 
 from __future__ import annotations
 
@@ -13,11 +17,14 @@ from evenkeel.model.software import singletons
 
 
 def find_evidence(state: State, named: Collection[str]) -> dict[str, dict[str, str]]:
-    """Return why each workload with one pod may run two, or "" if nothing shows it, by environment and reference.
+    """Return the evidence that each single-pod workload may run two pods, by environment and workload reference.
 
-    `named` are the patterns of `--scale`. What is known about a workload also holds for it in other environments.
+    The evidence is a reason in words, or "" if there is none. `named` are the patterns of `--scale`. Evidence from one
+    environment also counts for the same workload in other environments.
     """
-    workloads = [(name, each) for name in state for each in state[name].environment.snapshot.derive(all_workloads)]
+    workloads = [
+        (name, candidate) for name in state for candidate in state[name].environment.snapshot.derive(all_workloads)
+    ]
     known: dict[object, str] = {}
     for name, workload in workloads:
         if is_named(workload.reference, named):
@@ -40,18 +47,23 @@ def is_named(reference: str, patterns: Collection[str]) -> bool:
 def _evidence(workload: Workload, audited: Audited, known: Mapping[object, str]) -> str:
     if reason := singletons.scaling_evidence(workload):
         return reason
-    return next((known[each] for each in _identities(workload, audited) if each in known), "")
+    return next((known[identity] for identity in _identities(workload, audited) if identity in known), "")
 
 
 def _identities(workload: Workload, audited: Audited) -> Iterator[object]:
-    """Yield what a workload has in common with itself in another environment.
+    """Yield the keys by which the same workload is recognized in another environment.
 
-    One image often serves as both the web server and the scheduler, and one chart installs many programs. So the
-    program must be started in the same way, and have the same name or, as overlays rename it, the same manifest.
+    The image or the chart is not enough: one image often serves as both the web server and the scheduler, and one chart
+    installs many programs. So both keys include how the containers are started. The first adds the kind and name. The
+    second adds the location of the manifest, because an overlay may rename the workload.
     """
     program = tuple(
-        (_repository(each.image), tuple(each.command_words), frozenset(variable.name for variable in each.env or ()))
-        for each in workload.spec.containers or ()
+        (
+            _repository(container.image),
+            tuple(container.command_words),
+            frozenset(variable.name for variable in container.env or ()),
+        )
+        for container in workload.spec.containers or ()
     )
     yield workload.kind, workload.name, program
     document = audited.environment.documents.get(workload.reference)

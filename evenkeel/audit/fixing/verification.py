@@ -54,7 +54,7 @@ def improvements(before: State, after: State) -> Iterator[Improvement]:
     """Yield the cells that are better after the change. A cell that is or was unknown is never among them."""
     for name in (name for name in before if name in after):
         cells = {(row.name, cell.scenario): cell for row in after[name].rows for cell in row.cells}
-        for row, old in [(each, cell) for each in before[name].rows for cell in each.cells]:
+        for row, old in [(old_row, cell) for old_row in before[name].rows for cell in old_row.cells]:
             new = cells.get((row.name, old.scenario))
             if new and old.effect is not Effect.UNKNOWN and compare(old, new, remedies.TOLERANCE) is Direction.BETTER:
                 yield Improvement(name, row, old, new)
@@ -75,7 +75,7 @@ def regressions(before: State, after: State) -> Iterator[Regression]:
         for check in (_new_gaps, _new_duplicate_keys, _harms, _new_findings, _unwanted_changes):
             for message, references in check(old, after[name]):
                 is_new = bool(references) and references[0] not in old.documents and check is _new_findings
-                yield Regression(message, name, frozenset(Subject(name, each) for each in references), is_new)
+                yield Regression(message, name, frozenset(Subject(name, reference) for reference in references), is_new)
 
 
 def is_changed(before: Audited, after: Audited) -> bool:
@@ -87,8 +87,10 @@ def _specs(audited: Audited) -> dict[str, Any]:
     documents = audited.environment.documents
     objects = (obj for objects in audited.environment.snapshot.objects.values() for obj in objects)
     plain = {o.reference: repr(msgspec.structs.replace(o, line=0)) for o in objects if o.reference not in documents}
-    lasting = {name: each for name, each in documents.items() if each.kind not in ("Job", "Pod")}
-    return plain | {name: _stable(each.content["spec"]) for name, each in lasting.items() if "spec" in each.content}
+    lasting = {name: document for name, document in documents.items() if document.kind not in ("Job", "Pod")}
+    return plain | {
+        name: _stable(document.content["spec"]) for name, document in lasting.items() if "spec" in document.content
+    }
 
 
 def _stable(value: Any) -> Any:
@@ -98,16 +100,24 @@ def _stable(value: Any) -> Any:
 
 
 def _unwanted_changes(before: Audited, after: Audited) -> Iterator[tuple[str, list[str]]]:
-    """A shared file must not give a second pod to a workload that may run only once in this environment."""
+    """Yield a message and the affected objects for each change that reaches this environment but must not.
+
+    An environment that `--environment` excludes must not change at all. In any environment, the edit of a shared file
+    must not add a second pod to a workload that is not known to tolerate one there.
+    """
     if before.excluded and is_changed(before, after):
         yield "the change would also affect an environment that --environment leaves out", []
     causes = (cause for row in before.rows for cell in row.cells for cause in cell.causes)
     causes = (cause for cause in causes if not candidates.is_held_back(cause, before))
     scalable = {cause.object for cause in causes if cause.patch and remedies.adds_replicas(cause.patch)}
-    single = {each.reference for each in all_workloads(before.environment.snapshot) if each.effective_replicas == 1}
-    for each in all_workloads(after.environment.snapshot):
-        if each.reference in single - scalable and each.effective_replicas != 1:
-            yield f"{each.reference} would get a second pod, which may not be safe there", [each.reference]
+    single = {
+        old_workload.reference
+        for old_workload in all_workloads(before.environment.snapshot)
+        if old_workload.effective_replicas == 1
+    }
+    for workload in all_workloads(after.environment.snapshot):
+        if workload.reference in single - scalable and workload.effective_replicas != 1:
+            yield f"{workload.reference} would get a second pod, which may not be safe there", [workload.reference]
 
 
 def _new_gaps(before: Audited, after: Audited) -> Iterator[tuple[str, list[str]]]:

@@ -106,8 +106,10 @@ def _copy(workspace: Workspace, path: Path, audited: Sequence[Path]) -> None:
     elif path.is_dir():
         target.mkdir(exist_ok=True)
         for entry in path.iterdir():
-            is_needed = any(entry.is_relative_to(each) or each.is_relative_to(entry) for each in audited)
-            if not is_tool_directory(entry) or any(each.is_relative_to(entry) for each in audited):
+            is_needed = any(
+                entry.is_relative_to(audited_path) or audited_path.is_relative_to(entry) for audited_path in audited
+            )
+            if not is_tool_directory(entry) or any(audited_path.is_relative_to(entry) for audited_path in audited):
                 with suppress(FileNotFoundError if is_needed else OSError):  # an editor's temporary file may vanish
                     _copy(workspace, entry, audited)
     elif path.is_file() and (path.suffix in _LARGE_INPUTS or path.stat().st_size <= _MAX_OTHER_BYTES):

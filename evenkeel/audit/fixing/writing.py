@@ -1,7 +1,8 @@
 """Writes the changes into the repository: all files or none.
 
-A journal at the root names the files first. Then the new content and a backup of each are written beside it, and the
-new ones are renamed. One function ends every write, whether it succeeded, failed, or was killed in an earlier run.
+First, a journal that lists the files is written at the root of the repository. Next, the new content and a backup are
+written beside each file. Finally, the files with the new content are renamed to replace the originals. The same
+function cleans up after a write that succeeded, a write that failed, and a write that was killed in an earlier run.
 """
 
 from __future__ import annotations

@@ -44,7 +44,7 @@ def load(text: str) -> Any:
 
 
 def rewrite(text: str, new: Any) -> str:
-    """Return the text of a single document with the data `new`. Whatever has the same data keeps its text.
+    """Return the text of a single document, edited to hold the data `new`. Unchanged data keeps its original text.
 
     Raises:
         EditError: That would replace a variable, or change something else through an anchor.
@@ -58,7 +58,7 @@ def rewrite(text: str, new: Any) -> str:
         return text + separator + style.block(new) + style.newline
     splices = list(_Editor(text, style).update(root, None, load(text), new))
     # Of several insertions at one offset, that of the innermost node was made first and must stay first.
-    splices.sort(key=lambda each: each.start)
+    splices.sort(key=lambda replacement: replacement.start)
     for splice in reversed(splices):
         text = text[: splice.start] + splice.text + text[splice.end :]
     if load(text) != new:

@@ -1,5 +1,6 @@
-"""Long-lived credentials in Secrets: service account tokens, and credentials of whole clusters. They are recognised by
-name and label, since the data of Secrets is never read.
+"""Finds Secrets with long-lived credentials: service account tokens, and the credentials of whole clusters.
+
+They are recognised by their names and labels, because the data of Secrets is never read.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Checks that a replicated system has enough members to survive a failure, and an odd number if they vote."""
+"""Checks that a replicated system has enough members to survive a failure, and an odd number if it needs a quorum."""
 
 from __future__ import annotations
 

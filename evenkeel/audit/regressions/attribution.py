@@ -1,7 +1,8 @@
 """Finds the changed line that causes a difference.
 
-Neither Helm nor Kustomize tells which line set a field. So changed lines are ranked by whether their file is an input
-of the object, and by how much they resemble the field that changed. This only places a message; it decides no verdict.
+Neither Helm nor Kustomize reports which line set a field. Changed lines are therefore ranked by whether their file is
+an input of the object, and by how much they resemble the field that changed. The result only decides which line a
+message points to, and never affects a verdict.
 """
 
 from __future__ import annotations
@@ -84,10 +85,11 @@ def _layer_files(repository: Repository, layer: HelmValues | Overlay) -> Iterato
 
 
 def _likeliest_line(edit: ObjectEdit, inputs: _Inputs, lines: Sequence[ChangedLine]) -> ChangedLine | None:
+    """Return the changed line that most likely caused the `edit` of an object, or None if no line is related to it."""
     words = _words(edit, inputs)
     ranked = []
     for line in nlargest(
-        _MAX_CANDIDATES, lines, key=lambda each: (inputs.include(each), _resemblance(edit, words, each))
+        _MAX_CANDIDATES, lines, key=lambda candidate: (inputs.include(candidate), _resemblance(edit, words, candidate))
     ):
         resemblance = _resemblance(edit, words, line)
         is_input = inputs.include(line)

@@ -84,7 +84,7 @@ class BaseTree:
         options = self.options_in_base(options)
         if not any(next(path.rglob("Chart.yaml"), None) or path.is_file() for path in base_paths):
             options = replace(options, values=(), set_values=())  # the chart is new
-        return [replace(each, has_debt=False) for each in discover(base_paths, options)]
+        return [replace(environment, has_debt=False) for environment in discover(base_paths, options)]
 
     def options_in_base(self, options: RenderOptions) -> RenderOptions:
         """Return the options with the base's root and values files. A file that is new is left out."""
@@ -112,7 +112,7 @@ def export_merge_base(paths: Sequence[Path], reference: str) -> Iterator[BaseTre
     with open_history(work_tree) as history, tempfile.TemporaryDirectory(prefix="evenkeel-base-") as temporary:
         scratch = Path(temporary).resolve()
         commit, head = history.merge_base(reference), history.commit(reference)
-        roots = {each: _export(history, each, scratch) for each in {commit, head}}
+        roots = {revision: _export(history, revision, scratch) for revision in {commit, head}}
         tree = BaseTree(work_tree, roots[commit], commit, roots[head], scratch, frozenset(history.work_tree_files()))
         _copy_built_dependencies(tree, {entry.path for entry in history.entries("HEAD")})
         yield tree

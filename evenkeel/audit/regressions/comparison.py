@@ -51,34 +51,36 @@ def compare(
     of_services = list(services.service_differences(old_run, new, abandoned))
     of_findings = _without_remaining_causes(findings.finding_differences(old_run, new.run), of_services, new.run)
     reasons = {gap.reason for gap in current_gaps}  # a manifest that can't be decoded is also a finding
-    distinct = [each for each in of_findings if not any(reason in each.message for reason in reasons)]
+    distinct = [difference for difference in of_findings if not any(reason in difference.message for reason in reasons)]
     differences = _merge_causes(of_services, distinct)
     if new_gaps:  # What seems to be better or gone may only be unread.
-        differences = [each for each in differences if each.direction is Direction.WORSE]
+        differences = [difference for difference in differences if difference.direction is Direction.WORSE]
     elif edited_gaps:
-        differences = [_as_possibly_moved(each) for each in differences]
+        differences = [_as_possibly_moved(difference) for difference in differences]
     if not new_gaps:
         differences += doubts.new_doubts(old_run, new.run, edits)
     if old and not new_gaps:
         differences += removed_services.stranded_callers(old, new, edits, profile)
     if old:
         differences += doubts.restrictions_of_unknown_reach(edits, strict=new.run.strict)
-    differences = [settings.named_as_in_checkout(each, tree) for each in _without_false_improvements(differences)]
-    located = [attribute(each, edits, lines, tree) for each in differences]
+    differences = [
+        settings.named_as_in_checkout(difference, tree) for difference in _without_false_improvements(differences)
+    ]
+    located = [attribute(difference, edits, lines, tree) for difference in differences]
     rows = services.rows_by_name(new.run).values()
     failures = sum(cell.fails for row in rows for cell in row.cells) + len(list(findings.counted_findings(new.run)))
-    new_failures = sum(each.fails for each in of_findings) + sum(map(_failing_cells, of_services))
+    new_failures = sum(difference.fails for difference in of_findings) + sum(map(_failing_cells, of_services))
     coverage = new.run.coverage or Coverage()
     all_differences = [*new_gaps, *edited_gaps, *located]
     all_differences += foreign_policies.changed_policies(change, edits, strict=new.run.strict) if old else ()
     if not new.gates:
-        all_differences = [replace(each, fails=False) for each in all_differences]
+        all_differences = [replace(difference, fails=False) for difference in all_differences]
     if old and not new_gaps:
         lost = change.lost_from(old)
-        explained = {each.subject for each in all_differences if each.fails}
-        lost = [each for each in lost if each.subject not in explained]
-        subjects = {each.subject for each in lost}
-        all_differences = [*lost, *(each for each in all_differences if each.subject not in subjects)]
+        explained = {difference.subject for difference in all_differences if difference.fails}
+        lost = [difference for difference in lost if difference.subject not in explained]
+        subjects = {difference.subject for difference in lost}
+        all_differences = [*lost, *(difference for difference in all_differences if difference.subject not in subjects)]
     if new.gates and not new.environment.snapshot.live:
         all_differences += change.skipped_workloads(new)
         all_differences += deployment.unsupported_assumptions(change, new.environment, edits)
@@ -115,64 +117,93 @@ def _evaluated_workloads(run: Run) -> int:
 def with_former_sources(
     comparisons: Sequence[EnvironmentComparison], old: Audited, former: EnvironmentComparison, *, only_services: bool
 ) -> list[EnvironmentComparison]:
-    """Add what fails only if an environment is still deployed from the base's sources, as `former` shows."""
-    failures = [each for each in former.differences if each.fails]
+    """Return `comparisons` with the failures that occur only if an environment is still deployed as in the base.
+
+    `former` is the comparison of that environment when it is rendered from the sources that the base used. With
+    `only_services`, only the failures of the base's services that got worse are added.
+    """
+    failures = [difference for difference in former.differences if difference.fails]
     if only_services:
         rows = services.rows_by_name(old.run)
-        failures = [each for each in failures if each.direction is Direction.WORSE and each.subject in rows]
+        failures = [
+            difference
+            for difference in failures
+            if difference.direction is Direction.WORSE and difference.subject in rows
+        ]
     remedy = "move the source as a whole, or add the new one in a pull request of its own"
     condition = f", if it is still deployed from {old.environment.rendered_from} alone"
 
     def extended(one: EnvironmentComparison) -> EnvironmentComparison:
-        known = {each.subject for each in one.differences if each.fails}
+        known = {difference.subject for difference in one.differences if difference.fails}
         added = [
-            replace(each, message=each.message + condition, remedy=remedy)
-            for each in failures
-            if each.subject not in known
+            replace(failure, message=failure.message + condition, remedy=remedy)
+            for failure in failures
+            if failure.subject not in known
         ]
         return replace(one, differences=[*added, *one.differences])
 
-    own = next((each for each in comparisons if former.name == (each.base_name or each.name)), None)
+    own = next(
+        (comparison for comparison in comparisons if former.name == (comparison.base_name or comparison.name)), None
+    )
     if own is None:  # it is no longer declared, and the base could not be rendered
         return [*comparisons, extended(EnvironmentComparison(name=None, base_name=former.name))]
-    return [extended(each) if each is own else each for each in comparisons]
+    return [extended(comparison) if comparison is own else comparison for comparison in comparisons]
 
 
 def with_shared(
     comparisons: Sequence[EnvironmentComparison], shared: Sequence[Difference]
 ) -> list[EnvironmentComparison]:
-    """Add the differences that belong to no environment to each one, unless a failure names their file already."""
-    named = {each.source.file for one in comparisons for each in one.differences if each.fails and each.source}
-    added = [each for each in shared if each.needs_review or each.subject not in named]
-    has_current = any(each.name for each in comparisons)
+    """Return `comparisons` with the `shared` differences, which belong to no environment, added to each.
+
+    A shared difference is left out if a failure already points to its file, unless it needs a review. Removed
+    environments get the shared differences only if no other environment is left.
+    """
+    named = {
+        difference.source.file
+        for comparison in comparisons
+        for difference in comparison.differences
+        if difference.fails and difference.source
+    }
+    added = [difference for difference in shared if difference.needs_review or difference.subject not in named]
+    has_current = any(comparison.name for comparison in comparisons)
     return [
-        replace(each, differences=sorted([*each.differences, *added], key=_worst_first))
-        if each.name or not has_current
-        else each
-        for each in comparisons
+        replace(comparison, differences=sorted([*comparison.differences, *added], key=_worst_first))
+        if comparison.name or not has_current
+        else comparison
+        for comparison in comparisons
     ]
 
 
 def verdict(comparisons: Sequence[EnvironmentComparison]) -> Verdict:
-    """Return `fail` if something new fails. Otherwise it is `pass` only if workloads were evaluated, with no gaps."""
+    """Return `fail` if a difference fails, and otherwise `pass` or `unknown`.
+
+    A pass requires that the gating environments have evaluated workloads, no gaps, and no difference that is unknown.
+    """
     if any(difference.fails for comparison in comparisons for difference in comparison.differences):
         return Verdict.FAIL
     comparisons = [comparison for comparison in comparisons if comparison.gates]
     differences = [difference for comparison in comparisons for difference in comparison.differences]
     has_gaps = any(comparison.known_gaps for comparison in comparisons)
     is_unknown = has_gaps or any(difference.direction is Direction.UNKNOWN for difference in differences)
-    return Verdict.UNKNOWN if is_unknown or not any(each.is_known for each in comparisons) else Verdict.PASS
+    return Verdict.UNKNOWN if is_unknown or not any(comparison.is_known for comparison in comparisons) else Verdict.PASS
 
 
 def _without_remaining_causes(
     of_findings: Iterable[Difference], of_services: Sequence[Difference], run: Run
 ) -> list[Difference]:
-    """Leave out new findings that only explain what is left of an outage: a second pod shows that none is spread."""
-    improved = {each.subject for each in of_services if each.direction is Direction.BETTER}
-    improved -= {each.subject for each in of_services if each.direction is not Direction.BETTER}
+    """Return `of_findings` without the new failures that only explain the remaining outage of an improved service.
+
+    For example, adding a second pod improves a service, but also produces the finding that its pods are not spread.
+    """
+    improved = {difference.subject for difference in of_services if difference.direction is Direction.BETTER}
+    improved -= {difference.subject for difference in of_services if difference.direction is not Direction.BETTER}
     cells = (cell for name, row in services.rows_by_name(run).items() if name in improved for cell in row.cells)
     causes = {(control, cause.object) for cell in cells for cause in cell.causes for control in cause.controls}
-    return [each for each in of_findings if not each.fails or (each.control, each.subject) not in causes]
+    return [
+        difference
+        for difference in of_findings
+        if not difference.fails or (difference.control, difference.subject) not in causes
+    ]
 
 
 def _merge_causes(of_services: Sequence[Difference], of_findings: Sequence[Difference]) -> list[Difference]:
@@ -212,12 +243,21 @@ def _as_possibly_moved(difference: Difference) -> Difference:
 
 
 def _without_false_improvements(differences: Sequence[Difference]) -> list[Difference]:
-    """Leave out the findings that are gone with their service, or while it got worse: one pod needs no spreading."""
+    """Return `differences` without the findings that were resolved only because their service is gone or got worse.
+
+    For example, scaling a service down to one pod removes the finding that its pods are not spread.
+    """
     services_not_better = [
-        each for each in differences if each.kind == "service" and each.direction != Direction.BETTER
+        difference
+        for difference in differences
+        if difference.kind == "service" and difference.direction != Direction.BETTER
     ]
     objects = {name for service in services_not_better for name in service.objects}
-    return [each for each in differences if each.direction is not Direction.BETTER or each.subject not in objects]
+    return [
+        difference
+        for difference in differences
+        if difference.direction is not Direction.BETTER or difference.subject not in objects
+    ]
 
 
 def _worst_first(difference: Difference) -> tuple[bool, int]:

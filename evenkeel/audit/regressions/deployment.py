@@ -1,6 +1,8 @@
-"""Finds the changes that are harmless only if they are deployed in another way than the base is.
+"""Finds changes that look harmless only if the repository is deployed differently than it is in the base.
 
-An audit has to assume which sources are applied together. A change must not be able to choose that.
+An audit has to assume which sources are applied together, and a change could pass by influencing that assumption. For
+example, it could add a NetworkPolicy that is audited as a separate environment, although kubectl applies it together
+with the existing workloads.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Compares what the controls could not check before and after the change."""
+"""Finds the objects that the controls can't check after a change, although they could before or the object is new."""
 
 from __future__ import annotations
 
@@ -15,20 +15,21 @@ from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
 
 
 def new_doubts(old_run: Run | None, new_run: Run, edits: ObjectEdits) -> Iterator[Difference]:
-    """Yield the objects and controls that could be checked in the base, or are new, and can't be now.
+    """Yield a difference for each object or control that can't be checked now, unless that was so in the base too.
 
-    They fail a strict run. An object fails any run if it had what it refers to, and now has it at best from elsewhere.
+    Every such difference fails a strict run. It also fails a normal run if the object worked in the base, and now
+    refers to something that was removed or that could only be in unread input.
     """
     old_controls = {control.id: control for control in (old_run.controls if old_run else ())}
-    for control in (each for each in new_run.controls if each.id != MATRIX_CONTROL):
+    for control in (candidate for candidate in new_run.controls if candidate.id != MATRIX_CONTROL):
         old = old_controls.get(control.id)
         known = _doubts_by_object(old)
         failed = {finding.object for finding in old.findings} if old else set()
         for name, doubts in _doubts_by_object(control).items():
             if len(doubts) <= len(known[name]):
                 continue
-            added = [each for each in doubts if each not in known[name]] or doubts
-            is_broken = any(each.unless_unread for each in added) or edits.refers_to_removed(name)
+            added = [doubt for doubt in doubts if doubt not in known[name]] or doubts
+            is_broken = any(doubt.unless_unread for doubt in added) or edits.refers_to_removed(name)
             worked = name in edits.objects[0] and name not in failed
             yield _difference(name, added[0].message, control.id, fails=new_run.strict or (worked and is_broken))
         if control.verdict is Verdict.UNKNOWN and not control.doubts and not (old and old.verdict is Verdict.UNKNOWN):
@@ -37,19 +38,24 @@ def new_doubts(old_run: Run | None, new_run: Run, edits: ObjectEdits) -> Iterato
 
 
 def restrictions_of_unknown_reach(edits: ObjectEdits, *, strict: bool) -> Iterator[Difference]:
-    """Yield the new or changed policies and quotas that restrict a workload or not, depending on `kubectl -n`.
+    """Yield each new or changed NetworkPolicy, ResourceQuota or LimitRange that may or may not apply to a workload.
 
-    One fails if no workload is evaluated under it, because then nothing says what it does.
+    If only one of the two objects names its namespace, the answer depends on `kubectl -n`. The difference fails if
+    `strict` is set, or if no workload was evaluated in the restriction's namespace, so that its effect is unknown.
     """
     objects = edits.objects[1]
     workloads = [obj for obj in objects.values() if isinstance(obj, Deployment | StatefulSet | DaemonSet)]
     for name, obj in objects.items():
         if not isinstance(obj, NetworkPolicy | ResourceQuota | LimitRange) or not edits.is_edited(name):
             continue
-        others = [each for each in workloads if each.unplaced != obj.unplaced and each.namespace != obj.namespace]
+        others = [
+            workload
+            for workload in workloads
+            if workload.unplaced != obj.unplaced and workload.namespace != obj.namespace
+        ]
         if others:
             message = f"{name} may apply to {others[0].reference}, because only one of them names its namespace"
-            is_evaluated = any(each.namespace == obj.namespace for each in workloads)
+            is_evaluated = any(workload.namespace == obj.namespace for workload in workloads)
             remedy = "set metadata.namespace on both or on neither"
             yield _difference(name, message, remedy=remedy, fails=strict or not is_evaluated)
 

@@ -1,4 +1,4 @@
-"""Compares the findings that count in two runs. They are matched by control, object and field, never by message."""
+"""Compares the findings that fail two runs. Findings are matched by control, object and field, never by message."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def counted_findings(run: Run | None) -> Iterator[tuple[Control, Finding]]:
     """Yield the findings that fail a run, except those that only repeat the failure matrix."""
     for control in run.controls if run else ():
         if control.verdict is Verdict.FAIL and control.id != MATRIX_CONTROL:
-            yield from ((control, each) for each in control.findings if not each.advice and not each.waiver)
+            yield from ((control, finding) for finding in control.findings if not finding.advice and not finding.waiver)
 
 
 def finding_differences(old_run: Run | None, new_run: Run) -> Iterator[Difference]:

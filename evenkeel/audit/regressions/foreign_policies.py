@@ -18,7 +18,10 @@ _DENYING_ACTIONS = ("Deny", "Drop", "Reject")
 
 
 def changed_policies(change: Change, edits: ObjectEdits, *, strict: bool) -> Iterator[Difference]:
-    """Yield each such policy that is added, edited or removed. It fails if it denies something new, or if `strict`."""
+    """Yield a difference for each network policy of a network plugin that was added, edited or removed.
+
+    The difference fails if the policy has a new rule that denies traffic, or if `strict` is set.
+    """
     (old, new), (before, after) = edits.environments, edits.objects
     for name, obj in (before | after).items():
         if not obj.kind.endswith("NetworkPolicy") or isinstance(obj, NetworkPolicy):
@@ -27,7 +30,7 @@ def changed_policies(change: Change, edits: ObjectEdits, *, strict: bool) -> Ite
         old_specs = _specs(change.manifest_of(old, before[name])) if old and name in before else []
         if specs != old_specs:
             known = list(_denials(old_specs))
-            denies = any(each not in known for each in _denials(specs))
+            denies = any(denial not in known for denial in _denials(specs))
             message = f"{name} {'denies traffic' if denies else 'was changed'}, and its effect is not evaluated"
             source = SourceLine(
                 file=relative_path(str(change.tree.in_work_tree(Path(obj.file)))), line=obj.line or 1, edit="changed"

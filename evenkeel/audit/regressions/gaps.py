@@ -1,4 +1,4 @@
-"""Compares what could not be evaluated before and after the change."""
+"""Compares the gaps before and after a change. A gap is a part of the input that could not be evaluated."""
 
 from __future__ import annotations
 
@@ -25,10 +25,13 @@ _NAME = re.compile(r"^metadata:(?s:.*?)\bname:\s*[\"']?([\w.-]+)", re.MULTILINE)
 
 
 def all_gaps(environment: Environment, run: Run, tree: BaseTree) -> list[CoverageGap]:
-    """Return what was not rendered, decoded or simulated, with absolute paths in the work tree."""
+    """Return the parts of the input that were not rendered, decoded or simulated, with absolute work tree paths."""
     gaps = [
         *((gap.name, gap.reason, gap.file, gap.line, gap.kinds) for gap in environment.snapshot.gaps),
-        *((each.object, each.message, each.file, each.line, ()) for each in environment.snapshot.problems),
+        *(
+            (problem.object, problem.message, problem.file, problem.line, ())
+            for problem in environment.snapshot.problems
+        ),
     ]
     if run.matrix and run.matrix.estimate_failed and not environment.snapshot.problems:
         gaps.append(("the failure matrix", run.matrix.reason, "", 0, ()))

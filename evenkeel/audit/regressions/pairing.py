@@ -1,4 +1,4 @@
-"""Finds the environment of the base that each environment continues."""
+"""Pairs each environment of the work tree with the same environment in the base, even if it was renamed."""
 
 from __future__ import annotations
 
@@ -32,17 +32,17 @@ def objects_by_reference(environment: Environment) -> dict[str, Object]:
 
 
 def pair_environments(current: Sequence[Environment], base: Sequence[Environment]) -> dict[str, Environment]:
-    """Return the environments of the base by their current names. One that is new has no entry.
+    """Return the environments of the base, keyed by their current names. A new environment has no entry.
 
-    Those with the same name belong together. Of the rest, so do those that share most objects and gaps: a directory may
-    be renamed, and names also depend on which other environments exist.
+    Environments with the same name are paired first. The rest are paired by how many objects and gaps they share,
+    because a name changes when a directory is renamed, and also depends on which other environments exist.
     """
     names = {environment.name for environment in current}
     pairs = {environment.name: environment for environment in base if environment.name in names}
     remaining = {environment.name: environment for environment in base if environment.name not in names}
     old_contents = {name: _contents(environment) for name, environment in remaining.items()}
     candidates = []
-    for environment in (each for each in current if each.name not in pairs):
+    for environment in (candidate for candidate in current if candidate.name not in pairs):
         new = _contents(environment)
         for old_name, old in old_contents.items():
             shared = len(new & old)

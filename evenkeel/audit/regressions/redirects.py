@@ -1,7 +1,8 @@
-"""Finds a change that makes a GitOps controller deploy other files than those of the checkout.
+"""Finds changes that make a GitOps controller deploy files other than those in the checkout.
 
-An audit reads the checkout for any source that resembles this repository, since forks and mirrors do. A change must not
-use that to point the cluster elsewhere.
+If a Flux or Argo CD source resembles this repository, an audit reads the checkout in its place, because the source may
+be a fork or a mirror. Without this check, a change could point the cluster at a similarly named repository, and the
+audit would still evaluate the local files.
 """
 
 from __future__ import annotations
@@ -47,15 +48,15 @@ class _Origin(NamedTuple):
 
 
 def find_redirects(tree: BaseTree, current: Sequence[Environment], base: Sequence[Environment]) -> Iterator[Difference]:
-    """Yield each new source that may be taken for the checkout without being it, and each changed `.sourceignore`."""
+    """Yield each new GitOps source that the audit may mistake for the checkout, and each changed `.sourceignore`."""
     checkout = Repository(tree.work_tree)
     remotes = {_Origin.parse(url) for url in remote_urls(checkout)}
     known, origins = _origins(base), _origins(current)
     # Without a remote, only the base shows which repository this is.
-    own = {(each.host, each.project) for each in remotes or known or origins}
+    own = {(remote.host, remote.project) for remote in remotes or known or origins}
     for origin in sorted(origins.keys() - known.keys()):
         document = origins[origin]
-        may_be_read_here = not remotes or not origin.host or origin.name in {each.name for each in remotes}
+        may_be_read_here = not remotes or not origin.host or origin.name in {remote.name for remote in remotes}
         is_checkout = (origin.host, origin.project) in own and not origin.revisions and not origin.ignore
         if (may_be_read_here or document.location.file.name == BOOTSTRAP_FILE) and not is_checkout:
             source = SourceLine(file=relative_path(str(document.location.file)), line=document.location.line)
@@ -67,10 +68,16 @@ def find_redirects(tree: BaseTree, current: Sequence[Environment], base: Sequenc
 
 
 def _origins(environments: Sequence[Environment]) -> dict[_Origin, Document]:
-    """Return the origins of what Flux and Argo CD take from repositories. A source that is not defined has no host."""
+    """Return the repositories that Flux and Argo CD objects deploy from, each with the document that names it.
+
+    If a Flux object refers to a source that the environment does not define, the origin has an empty host.
+    """
     origins = {}
     for environment in environments:
-        documents = {(each.kind, each.namespace, each.name): each for each in environment.documents.values()}
+        documents = {
+            (candidate.kind, candidate.namespace, candidate.name): candidate
+            for candidate in environment.documents.values()
+        }
         for document in documents.values():
             spec = mapping(document.content, "spec")
             if document.kind == "Application":

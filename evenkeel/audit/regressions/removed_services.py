@@ -1,6 +1,7 @@
-"""Finds callers that keep the address of a Service which the change removes or renames.
+"""Finds callers that still use the address of a Service that the change removes or renames.
 
-An audit alone takes such an address for one outside its input. Only the base shows that it was not.
+An audit of the work tree alone assumes that such an address belongs to something outside its input. Only the comparison
+with the base shows that the Service used to be in the repository.
 """
 
 from __future__ import annotations
@@ -33,12 +34,14 @@ def stranded_callers(old: Audited, new: Audited, edits: ObjectEdits, profile: Pr
     calls: set[tuple[str, str]] = set()
     with suppress(Unreadable):
         edges = restored.derive(build_graph, profile).edges
-        calls = {(each.source, each.target) for each in edges if each.target in removed and not each.external_only}
+        calls = {(edge.source, edge.target) for edge in edges if edge.target in removed and not edge.external_only}
     rows = {workload: row for row in rows_by_name(old.run).values() for workload in row.workloads}
     for caller, service in sorted(calls):
         if row := rows.get(caller):
             strengths = {
-                each.strength for each in row.depends_on if service.endswith((f" {each.service}", f"/{each.service}"))
+                dependency.strength
+                for dependency in row.depends_on
+                if service.endswith((f" {dependency.service}", f"/{dependency.service}"))
             }
             yield Difference(
                 kind="service",

@@ -70,13 +70,13 @@ def service_differences(old_run: Run | None, new: Audited, abandoned: Mapping[st
 
 
 def abandoned_services(old: Audited, new: Audited) -> dict[str, str]:
-    """Return the Services that had running pods in the base and remain without, by row name, each with the reason.
+    """Return the Services that still exist but have lost all their running pods, as a map from row name to reason.
 
-    A Service remains too if it only moves to another namespace.
+    A Service that only moved to another namespace counts as still existing.
     """
     before, after = (
-        {name: obj for name, obj in objects_by_reference(each.environment).items() if isinstance(obj, Service)}
-        for each in (old, new)
+        {name: obj for name, obj in objects_by_reference(side.environment).items() if isinstance(obj, Service)}
+        for side in (old, new)
     )
     added = {service.name: service for name, service in after.items() if name not in before}
     served = {workload for row in rows_by_name(old.run).values() if not row.down_reason for workload in row.workloads}

@@ -1,6 +1,7 @@
-"""The policy, baseline, measured dependencies and custom controls by which a change is judged: those of the base.
+"""Provides the base's policy, baseline, measured dependencies and custom controls, by which a change is judged.
 
-A change could otherwise excuse itself, or have its own controls executed. Files outside the checkout are the caller's.
+If the work tree's versions were used, a change could waive its own failures, or have the code of its own controls
+executed. Files outside the checkout can't be part of the change, so they are used as the caller gave them.
 """
 
 from __future__ import annotations
@@ -35,7 +36,9 @@ class Settings:
     paths: Sequence[Path]
 
     def of_base(self, tree: BaseTree) -> Settings:
-        """Return the settings with each file of the checkout replaced by the base's, or left out if that has none.
+        """Return these settings with each file of the checkout replaced by its version in the base.
+
+        If the base has no policy or no measured dependencies, an empty file is used. Suites that it lacks are left out.
 
         Raises:
             OSError: A file of the base is a link that leaves it.
@@ -47,7 +50,7 @@ class Settings:
         }
         arguments = [argument for argument in self.arguments if argument.partition("=")[0] not in files]
         arguments += [f"{name}={file}" for name, file in files.items()]
-        suites = [folder for each in self.suites if (folder := _approved(tree, [each]))]
+        suites = [folder for suite in self.suites if (folder := _approved(tree, [suite]))]
         return replace(self, arguments=arguments, suites=suites)
 
     def check(self, tree: BaseTree) -> None:

@@ -1,7 +1,7 @@
 """Chooses and renders the environments of the work tree and of the base that a comparison needs.
 
-A change may say where an environment comes from, but can't show that the job which deploys it agrees. So as long as
-the base's sources exist, they are judged too.
+A change may edit the declared sources of an environment, but nothing shows that the deployment job was changed to
+match. As long as the sources that the base declares still exist, they are therefore audited too.
 """
 
 from __future__ import annotations
@@ -96,15 +96,18 @@ def read(tree: BaseTree, settings: Settings, options: RenderOptions, patterns: S
 def _for_merge_base(
     newest: Declaration, older: Declaration, checkout: Repository
 ) -> Iterator[tuple[str, DeclaredEnvironment]]:
-    """Yield the environments of the base's newest commit, as far as the branch has their sources.
+    """Yield the environments that the base's newest commit declares, limited to the sources that the branch has.
 
-    A source that a job renders is only in the checkout. If one is missing, the merge base's sources stand in for it.
+    A source may be in the merge base (`older`) or only in the checkout, as is the output of a rendering job. If a
+    source is in neither, the merge base's declaration of the environment is used, plus the new sources that exist.
     """
     current = Declaration(checkout, {})
     for name, environment in {**older.environments, **newest.environments}.items():
-        present = tuple(each for each in environment.sources if older.has(each) or current.has(each))
+        present = tuple(source for source in environment.sources if older.has(source) or current.has(source))
         if present != environment.sources and (old := older.environments.get(name)):
-            added = (each for each in present if all(each.paths != source.paths for source in old.sources))
+            added = (
+                candidate for candidate in present if all(candidate.paths != source.paths for source in old.sources)
+            )
             yield name, structs.replace(old, sources=(*old.sources, *added), gate=environment.gate)
         elif present:
             yield name, structs.replace(environment, sources=present)
@@ -117,7 +120,7 @@ def _merged(proposed: Declaration, older: Declaration, approved: Declaration) ->
         name: (approved.environments if own.get(name) == older.environments.get(name) else own).get(name)
         for name in (*own, *approved.environments)
     }
-    return replace(proposed, environments={name: each for name, each in merged.items() if each})
+    return replace(proposed, environments={name: declared for name, declared in merged.items() if declared})
 
 
 def _discovered(
@@ -125,14 +128,14 @@ def _discovered(
 ) -> Sides:
     current, earlier = discover(paths, checkout.options), tree.discover(paths, checkout.options)
     pairs = pair_environments(current, earlier)
-    names = select_names([each.name for each in current], patterns)
+    names = select_names([environment.name for environment in current], patterns)
     former = []
-    for new in (each for each in current if each.name in pairs and each.name in names):
+    for new in (environment for environment in current if environment.name in pairs and environment.name in names):
         old = pairs[new.name]
         declared = None if ObjectEdits(old, new).is_empty else old.declare()
         if declared and (after := _from_former_sources(old.name, declared, new.declare(), checkout)):
             before = _render_existing(Declaration(base, {old.name: declared}), [old.name])
-            former += [FormerSources(each, after, may_lack_additions=True) for each in before]
+            former += [FormerSources(base_environment, after, may_lack_additions=True) for base_environment in before]
     return Sides(current, earlier, pairs, former)
 
 
@@ -149,28 +152,34 @@ class _Declared:
         old, new = self.approved.environments, self.proposed.environments
         within = dict.fromkeys([*self.proposed.names_within(paths), *self.approved.names_within(paths)])
         names = select_names(list(within), patterns)
-        places = {name: inputs.possible_inputs(self.proposed.repository, each) for name, each in new.items()}
+        places = {name: inputs.possible_inputs(self.proposed.repository, declared) for name, declared in new.items()}
         touched = [
             name for name in names if not _is_same(old.get(name), new.get(name)) or self._is_touched(name, places[name])
         ]
         current = rendering.render(self.proposed, touched)
         earlier = _render_existing(replace(self.approved, repository=self.base), touched)
         pairs = pair_environments(current, earlier)
-        successors = {name: name for name in old if name in new} | {each.name: name for name, each in pairs.items()}
+        successors = {name: name for name in old if name in new} | {
+            predecessor.name: name for name, predecessor in pairs.items()
+        }
         gating = self._gating(successors, is_asked_for=bool(patterns))
-        generated = {each.name for each in current if any(map(self.tree.is_generated, each.inputs))}
+        generated = {
+            environment.name for environment in current if any(map(self.tree.is_generated, environment.inputs))
+        }
         earlier = [
             replace(
-                each,
-                gates=each.gates or bool(patterns),
-                has_debt=each.has_debt or successors.get(each.name) in generated,
+                environment,
+                gates=environment.gates or bool(patterns),
+                has_debt=environment.has_debt or successors.get(environment.name) in generated,
             )
-            for each in earlier
+            for environment in earlier
         ]
         return Sides(
-            current=[replace(each, gates=each.name in gating) for each in current],
+            current=[replace(environment, gates=environment.name in gating) for environment in current],
             earlier=earlier,
-            pairs={successors[each.name]: each for each in earlier if each.name in successors},
+            pairs={
+                successors[environment.name]: environment for environment in earlier if environment.name in successors
+            },
             former=list(self._former([*earlier, *self._absent_from_base(touched, earlier)], successors)),
             declaration=self.proposed,
             source_changes=list(self._source_changes([name for name in touched if name in old], successors)),
@@ -179,14 +188,23 @@ class _Declared:
         )
 
     def _gating(self, successors: Mapping[str, str], *, is_asked_for: bool) -> set[str]:
-        """Return the current environments that gate. The change decides that only for those that it adds."""
+        """Return the names of the current environments that gate, which means that they can fail the run.
+
+        For an existing environment, the base's policy decides. The change decides only for environments that it adds.
+        """
         old, new = self.approved.environments, self.proposed.environments
-        added = {name for name, each in new.items() if is_asked_for or (each.gate and name not in successors.values())}
+        added = {
+            name
+            for name, declared in new.items()
+            if is_asked_for or (declared.gate and name not in successors.values())
+        }
         return added | {successor for name, successor in successors.items() if old[name].gate}
 
     def _absent_from_base(self, names: Sequence[str], earlier: Sequence[Environment]) -> Iterator[Environment]:
         """Yield an empty environment for each one that the base declares, but has no file of."""
-        for name, declared in self.approved.only(set(names) - {each.name for each in earlier}).environments.items():
+        for name, declared in self.approved.only(
+            set(names) - {environment.name for environment in earlier}
+        ).environments.items():
             yield replace(assemble(name, []), rendered_from=rendering.describe(declared), gates=declared.gate)
 
     def _is_touched(self, name: str, places: set[Path]) -> bool:
@@ -202,7 +220,7 @@ class _Declared:
         return any(inputs.is_within(file, places) or file.suffix == ".tgz" for file in self.tree.changed_files)
 
     def _former(self, earlier: Sequence[Environment], successors: Mapping[str, str]) -> Iterator[FormerSources]:
-        for before in (each for each in earlier if each.gates):
+        for before in (environment for environment in earlier if environment.gates):
             old = self.approved.environments[before.name]
             new = self.proposed.environments.get(successors.get(before.name, ""))
             # The neighbours say which namespaces and clusters of a shared source are audited elsewhere.
@@ -230,7 +248,7 @@ class _Declared:
 def _describe_change(old: DeclaredEnvironment, new: DeclaredEnvironment | None) -> str:
     if new is None:
         return "is no longer declared"
-    before, after = ({source.describe() for source in each.sources} for each in (old, new))
+    before, after = ({source.describe() for source in declared.sources} for declared in (old, new))
     clauses = {"now comes from": after - before, "no longer comes from": before - after}
     changes = [f"{verb} {'; '.join(sorted(sources))}" for verb, sources in clauses.items() if sources]
     if keys := sorted({key for key, _ in _settings(old) ^ _settings(new)}):
@@ -261,12 +279,19 @@ def _with_sources_of(old: DeclaredEnvironment, new: DeclaredEnvironment) -> Decl
 
 
 def _render_existing(declaration: Declaration, names: Sequence[str]) -> list[Environment]:
-    """Render the sources that exist. Only an environment that lacks one needs the baseline to show what is not new."""
+    """Render the named environments from those of their sources that exist.
+
+    `has_debt` is set only for an environment that lacks a source. Its render is incomplete, so the baseline is needed
+    to show which failures are not new.
+    """
     complete = declaration.environments
     sources = {name: tuple(filter(declaration.has, complete[name].sources)) for name in names if name in complete}
     existing = {name: structs.replace(complete[name], sources=own) for name, own in sources.items() if own}
     environments = rendering.render(replace(declaration, environments={**complete, **existing}), list(existing))
-    return [replace(each, has_debt=existing[each.name] != complete[each.name]) for each in environments]
+    return [
+        replace(environment, has_debt=existing[environment.name] != complete[environment.name])
+        for environment in environments
+    ]
 
 
 def _from_former_sources(
@@ -276,9 +301,10 @@ def _from_former_sources(
     checkout: Repository,
     neighbours: Sequence[DeclaredEnvironment] = (),
 ) -> Environment | None:
-    """Render the base's sources in the checkout, or return None if they are gone or are the current ones.
+    """Render an environment from the checkout's files, but with the list of sources that the base declares for it.
 
-    If only some are gone, the new ones take their place.
+    Return None if none of those sources exists any more, or if the change declares the same ones. If only some of them
+    are gone, the sources that the change adds take their place.
     """
     if _is_same(old, new):
         return None
@@ -290,21 +316,24 @@ def _from_former_sources(
     former = structs.replace(old, sources=tuple(kept), gate=True)
     if _is_same(former, new):
         return None
-    if new is not None and not (kept := [each for source in kept for each in _without_patches(source, new, checkout)]):
+    if new is not None and not (
+        kept := [applicable for source in kept for applicable in _without_patches(source, new, checkout)]
+    ):
         return None
-    environments = {f"{name}/{number}": each for number, each in enumerate(neighbours)}
+    environments = {f"{name}/{number}": neighbour for number, neighbour in enumerate(neighbours)}
     environments[name] = structs.replace(former, sources=tuple(kept))
     return _render_existing(Declaration(checkout, environments), [name])[0]
 
 
 def _without_patches(source: DeclaredSource, new: DeclaredEnvironment, checkout: Repository) -> list[DeclaredSource]:
-    """Return the files that kubectl could still apply from a directory that the change makes a kustomization.
+    """Return the sources that kubectl could still apply after the change has made a directory a kustomization.
 
-    The API server rejects a patch, because it is no complete object.
+    Files that hold only patches are left out, because the API server rejects an incomplete object. A source that is not
+    such a directory is returned unchanged.
     """
     path = checkout.root / source.paths[0]
-    overlays = (checkout.root / each.kustomize for each in new.sources if each.kustomize)
-    if not source.files or source in new.sources or not any(each.is_relative_to(path) for each in overlays):
+    overlays = (checkout.root / new_source.kustomize for new_source in new.sources if new_source.kustomize)
+    if not source.files or source in new.sources or not any(overlay.is_relative_to(path) for overlay in overlays):
         return [source]
     return [
         structs.replace(source, files=checkout.label(file))
@@ -317,10 +346,10 @@ def _has_only_patches(file: Path, checkout: Repository) -> bool:
     if not checkout.contains(file):
         return False
     read = manifests.read([file], root=checkout.root)
-    return not any(read.objects.values()) and not read.other_objects and all(each.patch for each in read.problems)
+    return not any(read.objects.values()) and not read.other_objects and all(problem.patch for problem in read.problems)
 
 
 def selected(environments: Sequence[Environment], patterns: Sequence[str]) -> list[Environment]:
-    """Return what `--environment` selects on one side, where a pattern may match nothing."""
-    names = matching_names([each.name for each in environments], patterns)
-    return [each for each in environments if each.name in names]
+    """Return the environments that match the `--environment` patterns. A pattern that matches none is not an error."""
+    names = matching_names([environment.name for environment in environments], patterns)
+    return [environment for environment in environments if environment.name in names]

@@ -1,7 +1,7 @@
-"""Finds what a change takes out of the audit without taking it out of the repository.
+"""Finds workloads and manifests that a change hides from the audit without removing them from the repository.
 
-The search for manifests has to skip many files, and a change can make it skip one more. So it is checked from the other
-side: every workload that the base evaluated, and every changed manifest, must be accounted for.
+The search for manifests has to skip many files, so a change could make it skip one that matters. This module checks the
+result of that search: every workload that was evaluated in the base, and every changed manifest, must be accounted for.
 """
 
 from __future__ import annotations
@@ -64,10 +64,16 @@ class Change:
     _parsed: dict[Path, list[Document]] = field(default_factory=dict)
 
     def lost_from(self, old: Audited) -> list[Difference]:
-        """Return the services and sources that the base audited in a gating environment, and that only seem gone."""
+        """Return a difference for each service or source that is no longer audited, although it is still defined.
+
+        `old` is the audit of an environment in the base. The result is empty if that environment does not gate.
+        """
         if not old.gates:
             return []
-        successor = next((each for each in self.environments if self._base_name(each) == old.environment.name), None)
+        successor = next(
+            (environment for environment in self.environments if self._base_name(environment) == old.environment.name),
+            None,
+        )
         audit = self.audits.get(successor.name) if successor else None
         rows, evaluated = rows_by_name(audit.run if audit else None), _evaluated(audit)
         remaining = list(objects_by_reference(successor).values()) if successor else []
@@ -101,15 +107,18 @@ class Change:
     def unread_files(self, paths: Sequence[Path], base: Sequence[Environment]) -> Iterator[Difference]:
         """Yield the changed files below `paths` that were not read, but hold manifests or belong to a Helmfile.
 
-        A new object fails, and so does a new chart, overlay or unreadable file, whose objects are not known.
+        The difference fails if the file adds an object. It also fails for a new chart, overlay or unreadable file,
+        because its objects are not known.
         """
         read_before = {self.tree.in_work_tree(path) for path in _inputs(base)}
         audited = [Path(os.path.realpath(path)) for path in paths]
         # Where the base has plain manifests, kubectl applies every file, whatever else refers to it.
         applied = {self.tree.in_work_tree(file).parent for file in plain_files(base)}
-        applied = {each for each in applied if not find_file(each) and not (each / "Chart.yaml").exists()}
+        applied = {
+            directory for directory in applied if not find_file(directory) and not (directory / "Chart.yaml").exists()
+        }
         accounted = plain_files(self.environments) | _reported_files(self.environments)
-        unrendered = {path for each in self.environments for path in each.unrendered_paths}
+        unrendered = {path for environment in self.environments for path in environment.unrendered_paths}
         strict = any(audit.run.strict for audit in self.audits.values())
         for file in self.tree.changed_files:
             is_read = file in accounted if file.parent in applied else was_read(file, self._read)
@@ -127,7 +136,7 @@ class Change:
                 continue
             objects = list(filter(affects_services, self._documents(file))) if is_candidate else []
             known = self._documents(self.tree.counterpart(file)) if objects and file not in read_before else []
-            is_new = not {each.reference for each in objects} <= {each.reference for each in known}
+            is_new = not {document.reference for document in objects} <= {document.reference for document in known}
             name = relative_path(str(file))
             if is_of_helmfile:
                 message = f"{name} was changed, but only a Helmfile that is not rendered uses it"
@@ -148,9 +157,13 @@ class Change:
             ):
                 continue
             before = self.tree.counterpart(file)
-            added = [each for each in self._documents(file) if each.kind in _WORKLOAD_KINDS or is_installer(each)]
-            known = {each.reference for each in self._documents(before)} if added else set()
-            names = [each.reference.strip() for each in added if each.reference not in known]
+            added = [
+                document
+                for document in self._documents(file)
+                if document.kind in _WORKLOAD_KINDS or is_installer(document)
+            ]
+            known = {document.reference for document in self._documents(before)} if added else set()
+            names = [document.reference.strip() for document in added if document.reference not in known]
             if file.name in FILE_NAMES and os.path.lexists(file) and not os.path.lexists(before):
                 names.append("a kustomization")
             if names:
@@ -168,8 +181,12 @@ class Change:
         """Return an object of either side with all its fields, also those that the model lacks."""
         if obj.reference in environment.documents:
             return environment.documents[obj.reference].content
-        named = (each for each in self._documents(Path(obj.file)) if (each.kind, each.name) == (obj.kind, obj.name))
-        return next((each.content for each in named if each.namespace in ("", obj.namespace)), {})
+        named = (
+            document
+            for document in self._documents(Path(obj.file))
+            if (document.kind, document.name) == (obj.kind, obj.name)
+        )
+        return next((document.content for document in named if document.namespace in ("", obj.namespace)), {})
 
     def _hides_new_objects(self, file: Path, applied: set[Path]) -> bool:
         """Return whether a file that was not read is a new source, or has become a manifest that can't be parsed."""
@@ -278,13 +295,13 @@ class Change:
 
 
 def _parse(file: Path) -> list[Document]:
-    """Return the objects in any file. Of a template or of broken YAML, only the kinds are known."""
+    """Return the objects in a file of any type. For a template or invalid YAML, an object may have only its kind."""
     with suppress(OSError, LimitError):
         text = read_text(file)
         kinds = set(_KIND_FIELD.findall(text))
         if kinds or file.suffix.lower() in FILE_SUFFIXES:
             parsed = plain.parse_text(Repository(file.parent), file, text)
-            documents = [each for each in parsed.documents if "{{" not in each.name]
+            documents = [document for document in parsed.documents if "{{" not in document.name]
             is_incomplete = bool(parsed.gaps) or len(documents) < len(parsed.documents)
             return documents + [Document({"kind": kind}, Location(file)) for kind in kinds if is_incomplete]
     return []
@@ -310,20 +327,24 @@ def _evaluated(audit: Audited | None) -> set[str]:
 def _inputs(environments: Sequence[Environment]) -> set[Path]:
     """Return the files and directories that were read, or that are reported as a gap."""
     paths = {path for environment in environments for path in environment.read_paths}
-    paths |= {Path(obj.file).absolute() for each in environments for obj in objects_by_reference(each).values()}
+    paths |= {
+        Path(obj.file).absolute() for environment in environments for obj in objects_by_reference(environment).values()
+    }
     return paths | _reported_files(environments)
 
 
 def _reported_files(environments: Sequence[Environment]) -> set[Path]:
     snapshots = [environment.snapshot for environment in environments]
-    files = [gap.file for each in snapshots for gap in each.gaps]
-    files += [problem.file for each in snapshots for problem in each.problems]
+    files = [gap.file for snapshot in snapshots for gap in snapshot.gaps]
+    files += [problem.file for snapshot in snapshots for problem in snapshot.problems]
     return {Path(file).absolute() for file in files}
 
 
 def plain_files(environments: Sequence[Environment]) -> set[Path]:
     """Return the files whose objects are evaluated as they are written."""
-    layers = (_layers(each, obj) for each in environments for obj in objects_by_reference(each).values())
+    layers = (
+        _layers(environment, obj) for environment in environments for obj in objects_by_reference(environment).values()
+    )
     return {file.absolute() for file, *outer in layers if not outer}
 
 
@@ -331,7 +352,10 @@ def _layers(environment: Environment, obj: Object) -> list[Path]:
     """Return the file of an object, and then the values files and overlays that change it, innermost first."""
     document = environment.documents.get(obj.reference)
     layers: Sequence[HelmValues | Overlay] = document.layers if document else ()
-    return [Path(obj.file), *(each.directory if isinstance(each, Overlay) else each.location.file for each in layers)]
+    return [
+        Path(obj.file),
+        *(layer.directory if isinstance(layer, Overlay) else layer.location.file for layer in layers),
+    ]
 
 
 def _defining_file(layer: Path) -> Path | None:
@@ -343,7 +367,7 @@ def _defining_file(layer: Path) -> Path | None:
 def _is_skipped(obj: Object, services_without_row: Sequence[Service]) -> bool:
     if isinstance(obj, Job) or (isinstance(obj, Pod) and is_hook(obj)):
         labels = obj.spec.template.metadata.labels if isinstance(obj, Job) else obj.labels
-        selectors = (each.spec.selector for each in services_without_row if each.namespace == obj.namespace)
+        selectors = (service.spec.selector for service in services_without_row if service.namespace == obj.namespace)
         return any(selector and matches_map(selector, labels or {}) for selector in selectors)
     if isinstance(obj, ReplicaSet | ReplicationController):
         return obj.controller is not None or is_hook(obj)

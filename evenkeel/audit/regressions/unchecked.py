@@ -1,6 +1,8 @@
-"""Finds what a change adds to the parts of a repository that an audit leaves out without a gap.
+"""Finds changes in the parts of a repository that an audit skips without reporting a gap.
 
-Many repositories have such parts, and they are harmless in the base. A change must not be able to hide in one.
+These parts are Kustomize components that no overlay uses, and Helm values schemas that refer to another document. Many
+repositories have them, so their presence in the base is accepted. A change that adds something to them is reported,
+because the audit would not see its effect.
 """
 
 from __future__ import annotations
@@ -22,8 +24,16 @@ from evenkeel.sources.repository import Repository
 def unused_components(
     tree: BaseTree, paths: Sequence[Path], environments: Sequence[Environment]
 ) -> Iterator[Difference]:
-    """Yield the components below `paths` that gain an object and that no overlay uses. Kustomize builds one alone."""
-    layers = (layer for each in environments for document in each.documents.values() for layer in document.layers)
+    """Yield a difference for each Kustomize component below `paths` that gains an object but is in no overlay.
+
+    The audit skips such a component, but it may still be deployed, because Kustomize can build a component by itself.
+    """
+    layers = (
+        layer
+        for environment in environments
+        for document in environment.documents.values()
+        for layer in document.layers
+    )
     used = {layer.directory for layer in layers if isinstance(layer, Overlay)}
     checkout, base = Repository(tree.work_tree), Repository(tree.root)
     changed = {path for file in tree.changed_files for path in (file, *file.parents)}

@@ -1,6 +1,7 @@
-"""Finds invalid values that a change passes off as variables.
+"""Finds invalid field values that pass validation only because a change writes them as variables.
 
-A `${variable}` is excused from validation because something may substitute it. Only the base can show that it does.
+A field with a `${variable}` is not validated, because a deployment tool may substitute the variable. If the base has no
+such field, nothing shows that the repository uses such a tool, so the new fields are reported.
 """
 
 from __future__ import annotations

@@ -1,6 +1,10 @@
 """Rehearses disruptions on a local Kubernetes control plane, with KWOK in place of the kubelets.
 
-`runner.Rehearsal` does it all for a snapshot. The parts can also be used directly:
+`plan.py` chooses the disruptions, `control_plane.py` starts the control plane, and `copying.py` loads a snapshot into
+it. `scenarios` causes each disruption while `observer.py` follows the Ready pods. Finally, `matrix.py` enters the
+results into the estimated failure matrix. The cluster that the snapshot came from is not changed.
+
+Read `runner.py` first: its class `Rehearsal` runs all of these steps. The parts can also be used directly:
 
     with ControlPlane(binaries.obtain(print)) as plane:   # or binaries.in_directory(path)
         plane.start_api()                                 # empty; calling it again starts over

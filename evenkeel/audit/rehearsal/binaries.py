@@ -1,4 +1,4 @@
-"""Obtains the programs that a rehearsal runs. They share the lab's cache, but need no root."""
+"""Obtains the programs that a rehearsal runs. They are kept in the same cache as the lab's, and run without root."""
 
 from __future__ import annotations
 

@@ -1,7 +1,8 @@
-"""A ReplicaSet whose one pod fits no node. It shows when the controller manager and the scheduler have caught up.
+"""Detects when the controller manager and the scheduler have caught up, with a canary pod that fits on no node.
 
-Both handle pod events in order, and the scheduler takes the pod with the lowest priority last. So once a deleted canary
-has been replaced, and its replacement found unschedulable, they have seen everything that happened before.
+The canary belongs to a ReplicaSet. Both components handle pod events in order, and the scheduler takes the pod with the
+lowest priority last. So once a deleted canary has been replaced, and its replacement has been found unschedulable, both
+have processed all earlier events.
 """
 
 from __future__ import annotations

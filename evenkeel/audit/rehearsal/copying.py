@@ -1,6 +1,7 @@
 """Loads a snapshot into an empty local API server, with every pod on its node, and starts the controllers.
 
-Nothing is replaced or rolled out by loading: the controllers find the ReplicaSets and revisions that they expect.
+Loading causes no pod replacement and no rollout, because the controllers find the ReplicaSets and revisions that they
+expect.
 """
 
 from __future__ import annotations

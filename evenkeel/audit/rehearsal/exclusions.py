@@ -1,4 +1,4 @@
-"""Finds the Services and workloads that can't be rehearsed, because the copy differs from the source for them."""
+"""Finds the Services and workloads that can't be rehearsed, because their local copy differs from the original."""
 
 from __future__ import annotations
 

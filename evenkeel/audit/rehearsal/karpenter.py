@@ -1,7 +1,7 @@
 """Runs the real Karpenter on the local control plane. Its KWOK provider creates Node objects instead of machines.
 
-The control plane needs the program from `binaries.obtain_karpenter`. That build listens on no port. The provider's own
-command can't replace it, because it serves metrics and health checks on all interfaces.
+The control plane needs the Karpenter build from `binaries.obtain_karpenter`, which listens on no port. The KWOK
+provider's standard binary can't be used instead, because it serves metrics and health checks on all interfaces.
 """
 
 from __future__ import annotations
@@ -159,13 +159,15 @@ def refusal(plane: ControlPlane, pod: Pod) -> str:
 
 
 def _drift_condition(claim: Manifest) -> Manifest:
-    return next((each for each in claim["status"].get("conditions", ()) if each["type"] == "Drifted"), {})
+    return next(
+        (condition for condition in claim["status"].get("conditions", ()) if condition["type"] == "Drifted"), {}
+    )
 
 
 def _wait_until_established(plane: ControlPlane, name: str) -> None:
     def outstanding() -> str:
         crd = msgspec.json.decode(plane.api.request("GET", path("CustomResourceDefinition", name=name)))
-        conditions = {each["type"]: each["status"] for each in crd["status"].get("conditions") or ()}
+        conditions = {condition["type"]: condition["status"] for condition in crd["status"].get("conditions") or ()}
         return "" if conditions.get("Established") == "True" else f"CustomResourceDefinition {name} to be established"
 
     wait_for(plane.state, plane.check_programs, outstanding)

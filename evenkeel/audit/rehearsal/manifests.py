@@ -1,8 +1,8 @@
 """Turns the objects of a snapshot into manifests with only the fields that placement and the controllers depend on.
 
-Fields are listed, not excluded. So no environment variable, argument, image, probe, node address or volume source
-reaches the copy, nor any annotation but Karpenter's do-not-disrupt, and with them no credential and nothing that the
-copy could connect to.
+Only fields that are explicitly listed are copied. The copy therefore gets no environment variable, argument, image,
+probe, node address or volume source, and no annotation except Karpenter's do-not-disrupt. This keeps credentials out of
+the copy, as well as addresses that it could connect to.
 """
 
 from __future__ import annotations
@@ -49,8 +49,8 @@ def _annotations(source: Mapping[str, str] | None) -> dict[str, str]:
 
 
 def node(source: Node) -> Manifest:
-    """Return a node without addresses. One that is not Ready gets no kubelet."""
-    conditions = [{"type": each.type, "status": each.status} for each in source.status.conditions or ()]
+    """Return the manifest of a node, without its addresses. A node that is not Ready is labelled as powered off."""
+    conditions = [{"type": condition.type, "status": condition.status} for condition in source.status.conditions or ()]
     status = fields(source.status, "capacity", "allocatable") | {"conditions": conditions}
     manifest = base(source, spec=fields(source.spec, "unschedulable", "taints"), status=status)
     if not source.ready:
@@ -130,9 +130,9 @@ def _pod_spec(source: PodSpec) -> Manifest:
         _SPREAD_DEFAULTS | msgspec.to_builtins(constraint) for constraint in source.topology_spread_constraints or ()
     ]
     spec["volumes"] = [
-        fields(each, "name", "persistentVolumeClaim")
-        for each in source.volumes or ()
-        if each.persistent_volume_claim is not None
+        fields(pod_volume, "name", "persistentVolumeClaim")
+        for pod_volume in source.volumes or ()
+        if pod_volume.persistent_volume_claim is not None
     ]
     return spec
 

@@ -132,6 +132,7 @@ class _Source:
 
 
 def _observations(row: Row, scenario: Scenario, results: Sequence[Result]) -> list[Observation]:
+    """Return the rehearsed disruptions of `scenario` that concern the row, each with its outcome for that row."""
     observations = []
     for result in results:
         disruption = result.disruption
@@ -143,7 +144,7 @@ def _observations(row: Row, scenario: Scenario, results: Sequence[Result]) -> li
             outcome = result.services.get(row.name)
         else:
             outcomes = [result.workloads[name] for name in row.workloads if name in result.workloads]
-            outcome = max(outcomes, key=lambda each: each.severity, default=None)
+            outcome = max(outcomes, key=lambda candidate: candidate.severity, default=None)
             if outcome is not None and outcome.effect is Effect.PART:  # background work goes on with fewer pods
                 outcome = replace(outcome, effect=Effect.OK, share=None)
         if outcome is not None:
@@ -152,6 +153,11 @@ def _observations(row: Row, scenario: Scenario, results: Sequence[Result]) -> li
 
 
 def _compare(row: Row, cell: Cell, observations: list[Observation], source: _Source, comparison: Comparison) -> Cell:
+    """Return the estimated `cell`, refuted or confirmed by the `observations`, or else unchanged.
+
+    An outcome that is worse or milder than the estimate is also added to `comparison`. Only a worse outcome changes the
+    cell's effect.
+    """
     certain = [
         (disruption, _without_lasting_effect(outcome) if source.may_resolve(disruption, outcome) else outcome)
         for disruption, outcome in observations
@@ -164,7 +170,7 @@ def _compare(row: Row, cell: Cell, observations: list[Observation], source: _Sou
     faithful = [observation for observation in observations if not source.stops_control_plane(observation[0])]
     if not faithful or cell.chain or cell.dns_out or cell.is_termination_race or cell.effect is Effect.UNKNOWN:
         return cell
-    disruptions = [each for each, _ in faithful]
+    disruptions = [faithful_disruption for faithful_disruption, _ in faithful]
     has_worst_case = cell.effect is not Effect.OK and any(d.label == cell.worst_case_target for d in disruptions)
     if not has_worst_case and not source.all_rehearsed(row, cell.scenario, disruptions):
         return cell
@@ -190,9 +196,12 @@ def _refuted(row: Row, cell: Cell, disruption: Disruption, outcome: Outcome, obs
     by_target = cell.by_target
     if by_target is not None:
         by_target = dict(by_target)
-        for each, seen in observations:
-            if seen.severity.rank > Severity.of(by_target.get(each.label, TargetImpact(effect=Effect.OK)).effect).rank:
-                by_target[each.label] = TargetImpact(effect=seen.effect, share=seen.share)
+        for rehearsed, seen in observations:
+            if (
+                seen.severity.rank
+                > Severity.of(by_target.get(rehearsed.label, TargetImpact(effect=Effect.OK)).effect).rank
+            ):
+                by_target[rehearsed.label] = TargetImpact(effect=seen.effect, share=seen.share)
     return Cell(
         scenario=cell.scenario,
         effect=outcome.effect,
@@ -219,7 +228,10 @@ def _cause(row: Row, disruption: Disruption, outcome: Outcome) -> Cause:
 
 
 def _inherit_outages(rows: Sequence[Row], worse: Sequence[Difference]) -> list[Row]:
-    """Pass the outages that the estimate missed on to the services that depend on them. Those cells are estimates."""
+    """Return the rows with each outage that the estimate missed passed on to the services that depend on it.
+
+    The changed cells of those dependent services are marked as estimated, because the rehearsal did not observe them.
+    """
     by_name = {row.name: row for row in rows}
     dependents = defaultdict(list)
     for row in rows:
@@ -227,7 +239,9 @@ def _inherit_outages(rows: Sequence[Row], worse: Sequence[Difference]) -> list[R
             if dependency.strength is not Strength.SOFT:
                 dependents[dependency.service].append((row.name, dependency.strength))
     pending = [
-        (each.row, each.estimate.scenario) for each in worse if not each.estimate.scenario.traits.hits_one_workload
+        (difference.row, difference.estimate.scenario)
+        for difference in worse
+        if not difference.estimate.scenario.traits.hits_one_workload
     ]
     while pending:
         name, scenario = pending.pop()

@@ -1,6 +1,7 @@
 """Describes the Karpenter NodePools of a snapshot to the KWOK provider, which knows nothing of the source's cloud.
 
-A new node is like one that its pool has: each existing node becomes an offering, with all of its labels.
+New nodes resemble the existing nodes of their pool: each existing node becomes an offering of the provider, with all of
+the node's labels.
 """
 
 from __future__ import annotations
@@ -122,13 +123,18 @@ def _instance_type(name: str, nodes: Sequence[NodeInfo], keys: Collection[str]) 
         resource: f"{amount + _RESERVED.get(resource, 0)}{'m' * (resource == 'cpu')}"
         for resource, amount in smallest.items()
     }
-    offerings = {msgspec.json.encode(each): each for each in (list(_offered(node, keys)) for node in nodes)}
+    offerings = {
+        msgspec.json.encode(requirements): requirements
+        for requirements in (list(_offered(node, keys)) for node in nodes)
+    }
     return {
         "name": name,
         "architecture": first.labels.get(_ARCHITECTURE, "amd64"),
         "operatingSystems": [first.labels.get(_SYSTEM, "linux")],
         "resources": resources,
-        "offerings": [{"Price": smallest.get("cpu", 1), "Requirements": each} for each in offerings.values()],
+        "offerings": [
+            {"Price": smallest.get("cpu", 1), "Requirements": requirements} for requirements in offerings.values()
+        ],
     }
 
 

@@ -1,6 +1,7 @@
-"""Follows the Ready pods of every Service and workload during one disruption. It knows nothing of the estimates.
+"""Follows the Ready pods of every Service and workload during one disruption, independently of the estimates.
 
-It watches pods, not EndpointSlices: their controller merges changes when it is busy, which would hide a short outage.
+It watches pods instead of EndpointSlices, because the EndpointSlice controller merges changes when it is busy, which
+would hide a short outage.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What a rehearsal does to a cluster, and what it observes."""
+"""The types that describe a rehearsed disruption and its observed outcomes."""
 
 from __future__ import annotations
 

@@ -68,15 +68,19 @@ class Plan:
 def make_plan(snapshot: Snapshot, matrix: Matrix, selection: Selection, excluded: Collection[str] = ()) -> Plan:
     """Return the named disruptions, followed by those chosen for the selected scenarios.
 
-    The scenarios take turns. Within each, the targets that are the estimate's worst case for the most services come
-    first, and then those with the most pods. Workloads in `excluded` are not chosen.
+    The chosen disruptions alternate between the scenarios. Within a scenario, a target comes earlier if it is the
+    estimated worst case for more services, and then if it has more pods. Workloads in `excluded` are not chosen.
 
     Raises:
         RehearsalError: A named node, zone, workload or pod does not exist.
     """
     named = list(_named(snapshot, selection))
     rankings = [_ranked(snapshot, matrix, scenario, excluded) for scenario in selection.chosen_scenarios]
-    chosen = [each for each in chain.from_iterable(zip_longest(*rankings)) if each is not None and each not in named]
+    chosen = [
+        disruption
+        for disruption in chain.from_iterable(zip_longest(*rankings))
+        if disruption is not None and disruption not in named
+    ]
     count = len(chosen)
     if selection.limit:
         if not selection.scenarios:
@@ -129,7 +133,7 @@ def _ranked(snapshot: Snapshot, matrix: Matrix, scenario: Scenario, excluded: Co
         return -worst_cases[disruption.label], -pod_count, disruption.label
 
     candidates = _candidates(snapshot, matrix, scenario)
-    return sorted((each for each in candidates if each.label not in excluded), key=rank)
+    return sorted((candidate for candidate in candidates if candidate.label not in excluded), key=rank)
 
 
 def _candidates(snapshot: Snapshot, matrix: Matrix, scenario: Scenario) -> list[Disruption]:

@@ -1,4 +1,4 @@
-"""Runs programs in a private directory. Neither they nor the directory outlive this process."""
+"""Runs programs in a private directory, and stops them and removes the directory when this process ends."""
 
 from __future__ import annotations
 

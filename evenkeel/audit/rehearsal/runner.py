@@ -129,9 +129,12 @@ class Rehearsal:
 
 
 def _paces(cluster: Cluster) -> dict[str, Pace]:
-    """Return how long the pods of each workload take: as long as its present pods did, if that is known."""
+    """Return how long each workload's pods take to become Ready and to terminate, by workload reference.
+
+    The times are in seconds and at most `MAX_DELAY_S`. They are those of the workload's last pod in the model.
+    """
     lifecycles = {owner.reference: owner.pods[-1].lifecycle for owner in cluster.owners if owner.pods}
     return {
-        reference: Pace(min(each.ready_after_s, MAX_DELAY_S), min(each.terminates_after_s, MAX_DELAY_S))
-        for reference, each in lifecycles.items()
+        reference: Pace(min(lifecycle.ready_after_s, MAX_DELAY_S), min(lifecycle.terminates_after_s, MAX_DELAY_S))
+        for reference, lifecycle in lifecycles.items()
     }

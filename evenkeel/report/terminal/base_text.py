@@ -53,24 +53,28 @@ def headline(comparison: BaseComparison) -> str:
     """Return the verdict and its reason in one sentence."""
     differences = [difference for difference, _ in distinct_differences(comparison)]
     if comparison.verdict is Verdict.FAIL:
-        return f"FAIL: this change adds {count(sum(each.fails for each in differences), 'problem')}."
+        return f"FAIL: this change adds {count(sum(difference.fails for difference in differences), 'problem')}."
     if not any(environment.gates for environment in comparison.environments):
         return "UNKNOWN: no environment gates; see `environments` in the base's policy."
     if not any(environment.is_known for environment in comparison.environments if environment.gates):
         return "UNKNOWN: no workload was evaluated."
     if comparison.verdict is Verdict.UNKNOWN:
         return "UNKNOWN: nothing new fails in what was evaluated, but not everything was."
-    if moved := [each.subject for each in differences if each.kind == "source"]:
+    if moved := [difference.subject for difference in differences if difference.kind == "source"]:
         return f"PASS: this change adds no failure, but review the sources of {one_line(join_truncated(moved))}."
-    if worse := [str(each.name) for each in comparison.environments if not each.gates and _may_be_worse(each)]:
+    if worse := [
+        str(environment.name)
+        for environment in comparison.environments
+        if not environment.gates and _may_be_worse(environment)
+    ]:
         return f"PASS: this change adds no failure where it counts, but see {one_line(join_truncated(worse))}."
-    if any(each.direction is Direction.WORSE for each in differences):
+    if any(difference.direction is Direction.WORSE for difference in differences):
         return "PASS: what this change makes worse is within its limits, or waived."
     return "PASS: this change adds no failure."
 
 
 def _may_be_worse(environment: EnvironmentComparison) -> bool:
-    return any(each.direction in (Direction.WORSE, Direction.UNKNOWN) for each in environment.differences)
+    return any(difference.direction in (Direction.WORSE, Direction.UNKNOWN) for difference in environment.differences)
 
 
 def render(comparison: BaseComparison, width: int = 80, limit: int | None = MAX_DIFFERENCES) -> str:
@@ -86,7 +90,7 @@ def render(comparison: BaseComparison, width: int = 80, limit: int | None = MAX_
         note = f"Not evaluated, as in the base: {count(known_gaps, 'part')} of the input."
         lines.append(_wrap(f"{note} Audit without --base to see why.", width))
     lines += [_wrap(note, width) for note in _environment_notes(comparison.environments)]
-    has_names = [each.name for each in current] != ["."]
+    has_names = [environment.name for environment in current] != ["."]
     groups = _group_by_reason(distinct_differences(comparison))
     for members, names in groups[:limit]:
         lines += ["", *_describe(members, names if has_names and not members[0].needs_review else [], width, limit)]
@@ -108,8 +112,10 @@ def markdown(comparison: BaseComparison) -> str:
 def _environment_notes(environments: list[EnvironmentComparison]) -> Iterator[str]:
     pairs = [(environment.base_name, environment.name) for environment in environments]
     notes = {
-        "Report only, by the policy": [each.name for each in environments if each.name and not each.gates],
-        "Not touched": [str(each.name) for each in environments if not each.touched],
+        "Report only, by the policy": [
+            environment.name for environment in environments if environment.name and not environment.gates
+        ],
+        "Not touched": [str(environment.name) for environment in environments if not environment.touched],
         "New environments": [str(new) for old, new in pairs if old is None and new != "."],
         "Removed environments": [str(old) for old, new in pairs if new is None],
         "Renamed environments, whose lines in the baseline need the new name": [
@@ -122,10 +128,19 @@ def _environment_notes(environments: list[EnvironmentComparison]) -> Iterator[st
 def _group_by_reason(differences: list[tuple[Difference, list[str]]]) -> list[tuple[list[Difference], list[str]]]:
     """Group the differences that say the same about different subjects, in the same environments."""
     groups: dict[object, tuple[list[Difference], list[str]]] = {}
-    for number, (each, names) in enumerate(differences):
-        predicate = _predicate(each) or number
-        key = (each.kind, each.direction, each.fails, each.control, predicate, transitions(each), each.remedy, *names)
-        groups.setdefault(key, ([], names))[0].append(each)
+    for number, (difference, names) in enumerate(differences):
+        predicate = _predicate(difference) or number
+        key = (
+            difference.kind,
+            difference.direction,
+            difference.fails,
+            difference.control,
+            predicate,
+            transitions(difference),
+            difference.remedy,
+            *names,
+        )
+        groups.setdefault(key, ([], names))[0].append(difference)
     return list(groups.values())
 
 
@@ -136,7 +151,10 @@ def _predicate(difference: Difference) -> str:
 
 
 def _describe(members: list[Difference], environments: list[str], width: int, limit: int | None) -> Iterator[str]:
-    """Yield one paragraph. The reason of several differences is followed by a line for each subject."""
+    """Yield the lines of one paragraph about `members`, which are differences with the same reason.
+
+    If there are several, the reason is stated once, followed by a line for each of at most `limit` subjects.
+    """
     difference = members[0]
     label = "FAIL" if difference.fails else "review" if difference.needs_review else _LABELS[difference.direction]
     control = f" ({difference.control})" if difference.control and difference.objects else ""
@@ -145,7 +163,9 @@ def _describe(members: list[Difference], environments: list[str], width: int, li
         places = [_place(difference.source), difference.edit]
     else:
         message = f"Each of these {len(members):,}{_predicate(difference)}"
-        places = [", ".join(filter(None, (each.subject, _place(each.source), each.edit))) for each in members[:limit]]
+        places = [
+            ", ".join(filter(None, (member.subject, _place(member.source), member.edit))) for member in members[:limit]
+        ]
         places += [f"and {len(members) - len(places):,} more"] if len(members) > len(places) else []
     yield _wrap(message + control, width, label.ljust(_LABEL_WIDTH))
     details = (

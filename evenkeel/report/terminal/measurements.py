@@ -27,12 +27,12 @@ class Result(NamedTuple):
 def results(run: Run) -> list[Result]:
     """Return the faults and load tests of the run, the worst first. Of those that passed, load tests come first."""
     faults = [
-        Result(each.verdict, _describe_fault(each), each.target)
-        for each in run.experiments
-        if not wording.needs_cluster(each)
+        Result(experiment.verdict, _describe_fault(experiment), experiment.target)
+        for experiment in run.experiments
+        if not wording.needs_cluster(experiment)
     ]
     loads = [
-        Result(each.verdict, _describe_load(each), each.target) for each in run.loads if not wording.needs_cluster(each)
+        Result(load.verdict, _describe_load(load), load.target) for load in run.loads if not wording.needs_cluster(load)
     ]
     return sorted([*loads, *faults], key=lambda result: VERDICTS.index(result.verdict))
 
@@ -73,10 +73,10 @@ def print_results(run: Run, measured: Sequence[Result], console: BufferedConsole
 
 def describe_prometheus(experiments: Sequence[Experiment]) -> str:
     """Say how many of the injected faults Prometheus confirms; empty if it was not asked about any."""
-    injected = [each for each in experiments if each.injected]
-    if not any(each.corroboration.source for each in injected):
+    injected = [fault for fault in experiments if fault.injected]
+    if not any(fault.corroboration.source for fault in injected):
         return ""
-    contradicted = [each for each in injected if Verdict.FAIL in _prometheus_verdicts(each)]
+    contradicted = [fault for fault in injected if Verdict.FAIL in _prometheus_verdicts(fault)]
     checks = [check for fault in injected if fault not in contradicted for check in fault.checks]
     recoveries = [check for check in checks if check.name == RECOVERY_CHECK]
     confirmed = sum(check.verdict is Verdict.PASS for check in recoveries)

@@ -1,4 +1,4 @@
-"""Renders runs for the terminal, on about one screen however large they are. `text` has the long form."""
+"""Renders a summary of runs for the terminal that fits on about one screen. `text.py` renders the full form."""
 
 from __future__ import annotations
 
@@ -124,7 +124,7 @@ class _Summary:
             {run.cluster.environment: rank_fixes(fixable_rows(run, rows_of(run)), run.controls) for run in self.runs}
         )
         matrices = [run.matrix for run in self.runs if run.matrix and matrix.services_of(run.matrix.rows)]
-        self.assumptions = list(dict.fromkeys(line for each in matrices for line in each.assumed_defaults))
+        self.assumptions = list(dict.fromkeys(line for run_matrix in matrices for line in run_matrix.assumed_defaults))
 
     def sections(self) -> list[_Section]:
         """Return the sections in the order in which they are printed, each with the fewest entries it can have."""
@@ -219,7 +219,7 @@ class _Summary:
             text.print_rows(console, rows_of(group[0]), count, namespace=len(group) == 1)
             count -= len(rows_of(group[0]))
             shown.append(rows_of(group[0]))
-        rows = [row for each in shown for row in each]
+        rows = [row for matrix_rows in shown for row in matrix_rows]
         omitted = len(self.groups) - len(shown)
         others = f"{omitted:,} more {'matrix is' if omitted == 1 else 'matrices are'} not shown." if omitted else ""
         if notes := " ".join(filter(None, [matrix_notes.legend(rows), matrix.footnote(rows), others])):
@@ -284,7 +284,7 @@ class _Summary:
             console.print(debt, style=STYLES[Verdict.WAIVED])
         if first.cluster.namespace:
             console.print(text.namespace_scope_note(first))
-        advisory = sum(finding.advice for run in self.runs for each in run.controls for finding in each.findings)
+        advisory = sum(finding.advice for run in self.runs for control in run.controls for finding in control.findings)
         rest = wording.counts({"advisory finding": 0 if self.advice else advisory, "assumption": len(self.assumptions)})
         hint = f"{self.all_command} shows everything{f', with {rest}' if rest else ''}."
         console.print(f"{hint} --environment NAME selects one." if len(self.all_runs) > 1 else hint, style="dim")

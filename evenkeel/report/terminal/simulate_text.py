@@ -119,7 +119,7 @@ def _upgrade_lines(upgrade: UpgradeSummary | None, limit: int | None) -> Iterato
         yield f"  {pool.name}: {count(pool.nodes, 'node')}, {pool.parallel} at a time, by {pool.replaced_by}"
     if omitted := len(upgrade.pools) - len(upgrade.pools[:limit]):
         yield f"  and {count(omitted, 'more pool')} (--all lists them)"
-    durations = dict.fromkeys(_long_estimate(each) for each in (upgrade.shortest_s, upgrade.longest_s) if each)
+    durations = dict.fromkeys(_long_estimate(seconds) for seconds in (upgrade.shortest_s, upgrade.longest_s) if seconds)
     yield f"Duration: {' to '.join(durations) or 'it does not finish'}"
     for reason in dict.fromkeys(upgrade.nodes_left.values()):
         names = [name for name, own in upgrade.nodes_left.items() if own == reason]

@@ -33,7 +33,9 @@ def render(run: Run, *, width: int = 100, color: bool = False, brief: bool = Fal
     if run.services:
         console.print(services.summary(run.services))
     found = weaknesses.of_run(run)
-    to_fix = [(f"{number}.", _plain(weaknesses.with_remedy(each))) for number, each in enumerate(found.to_fix, 1)]
+    to_fix = [
+        (f"{number}.", _plain(weaknesses.with_remedy(weakness))) for number, weakness in enumerate(found.to_fix, 1)
+    ]
     print_list(console, "Fix first", to_fix)
     if run.matrix is not None and run.matrix.rows:
         _print_matrix(console, run, run.matrix)
@@ -168,7 +170,9 @@ def _print_controls(console: BufferedConsole, run: Run) -> None:
         )
     console.print("", layers, sep="\n")
     if not_passed := list(filter(is_listed, wording.failed_or_unknown(run))):
-        console.print("", _findings_table([(each, wording.blocking_findings(each)) for each in not_passed]), sep="\n")
+        console.print(
+            "", _findings_table([(control, wording.blocking_findings(control)) for control in not_passed]), sep="\n"
+        )
 
 
 def print_advice(console: BufferedConsole, run: Run) -> None:

@@ -1,4 +1,9 @@
-"""Causes one disruption on a local control plane and observes it."""
+"""Causes one disruption on a local control plane and observes it.
+
+`rehearse` takes a `Disruption`, starts an observer, and calls the function that `ACTIONS` lists for the scenario. That
+function disrupts the local cluster and waits until it has settled. The returned `Result` has the outcome for every
+Service and workload. Read `rehearse` below first, and then `pod_kill.py`, the simplest scenario.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Lets the real Karpenter replace all nodes of the NodePools, as it does after a change of their machine image.
 
-Karpenter does not wait for evicted pods, so here pods and nodes take their time to start. Only the wait for the end
-of a `terminationGracePeriod` is skipped.
+Karpenter does not wait for the replacements of evicted pods, so timing matters in this scenario. Pods and nodes
+therefore start with a delay. Only the wait for the end of a `terminationGracePeriod` is skipped.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Makes nodes fail.
+"""Makes nodes of the local cluster fail.
 
-The minutes of waiting are skipped. The rehearsal itself marks the nodes and their pods as not ready, as the node
-lifecycle controller does when heartbeats stop, and shortens the pods' tolerations. Tainting, eviction and replacement
-are left to the real controllers.
+Kubernetes takes minutes to evict the pods of a failed node. To skip that wait, the rehearsal itself marks the nodes and
+their pods as not ready, as the node lifecycle controller does when heartbeats stop, and shortens the pods' tolerations.
+Tainting, eviction and replacement are left to the real controllers.
 
 Source: Kubernetes documentation, "Nodes", section "Node controller".
 """
