@@ -1,4 +1,8 @@
-"""Keeps apart the files of one directory that define the same object, or are named after different stages."""
+"""Splits a directory of manifests into alternatives that are not applied together.
+
+Files are alternatives if they define the same object, or if they are named after different stages, such as `dev` and
+`prod`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a current cluster offers: the version and APIs that charts test for, and the kinds that have no namespace."""
+"""Lists the Kubernetes version and the APIs that charts are rendered for, and the kinds that are cluster-scoped."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reads from the source of a rendered workload what the object itself no longer shows."""
+"""Finds facts about a workload that only its Helm chart shows, such as a replica count that the template fixes at 1."""
 
 from __future__ import annotations
 

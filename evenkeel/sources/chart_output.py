@@ -19,10 +19,11 @@ _CHART_LABEL = "helm.sh/chart"
 
 
 def charts_with_committed_output(parts: Sequence[Part], top: Path) -> set[Path]:
-    """Return the directories of the charts whose defaults would repeat the workloads of committed output.
+    """Return the directories of the charts whose rendered output is also committed to the repository.
 
-    The two are evaluated apart, because they never run together. The output stands for its chart only if it may be
-    deployed, and has at least as many workloads of each kind.
+    Rendering such a chart with its defaults would repeat the committed workloads, so the two are evaluated separately.
+    The committed output only counts if it may be deployed, and has at least as many workloads of each kind as the
+    chart.
     """
     charts = {part: identity for part in parts if (identity := _chart_identity(part))}
     if not charts:
@@ -31,7 +32,7 @@ def charts_with_committed_output(parts: Sequence[Part], top: Path) -> set[Path]:
     name_of_label = {f"{name}-{version}".replace("+", "_"): name for name, version in charts.values()}
     output: dict[str, list[Object]] = defaultdict(list)
     for part in (part for part in parts if _may_be_deployed_manifests(part, top)):
-        commented = {file: _commented_chart(part, file) for file in {each.file for each in part.workloads}}
+        commented = {file: _commented_chart(part, file) for file in {obj.file for obj in part.workloads}}
         for workload in part.workloads:
             label = (workload.metadata.labels or {}).get(_CHART_LABEL, "")
             output[name_of_label.get(label) or commented[workload.file]].append(workload)

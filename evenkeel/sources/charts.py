@@ -64,7 +64,7 @@ def _content(boundary: Repository, chart: Path) -> tuple[object, ...]:
     dependencies = mappings(chart_files.metadata(files), "dependencies")
     return (
         {name: content for name, content in files.items() if not name.startswith(("Chart.", "charts/"))},
-        [{key: value for key, value in each.items() if value} for each in dependencies],
+        [{key: value for key, value in dependency.items() if value} for dependency in dependencies],
     )
 
 

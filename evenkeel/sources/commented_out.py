@@ -1,4 +1,4 @@
-"""Finds what kustomizations list only in a comment, as Kubebuilder's `config/default` does with `#- ../prometheus`."""
+"""Finds the paths that a kustomization lists only in a comment, such as `#- ../prometheus` in a Kubebuilder project."""
 
 from __future__ import annotations
 

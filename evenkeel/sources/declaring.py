@@ -1,4 +1,4 @@
-"""Writes down what discovery has found, as the declaration that renders the same objects."""
+"""Converts a discovered environment into a declaration for the policy that renders the same objects."""
 
 from __future__ import annotations
 
@@ -25,7 +25,9 @@ def declare(group: Group, paths: Sequence[Path]) -> DeclaredEnvironment | None:
     named = (
         DeclaredSource(files=part.repository.label(part.path), recursive=part.path.is_dir()) for part in unrendered
     )
-    sources += tuple(each for each in named if each not in sources and Declaration(parts[0].repository, {}).has(each))
+    sources += tuple(
+        source for source in named if source not in sources and Declaration(parts[0].repository, {}).has(source)
+    )
     if not sources:
         return None
     return DeclaredEnvironment(
@@ -44,12 +46,15 @@ def _releases(parts: Sequence[Part]) -> Iterator[DeclaredSource]:
 
 
 def _files_of(part: Part) -> set[Path]:
-    names = [*(each.file for each in part.objects), *(each.file for each in part.rendered.gaps)]
-    return set(map(Path, [*names, *(each.file for each in part.problems)]))
+    names = [*(obj.file for obj in part.objects), *(gap.file for gap in part.rendered.gaps)]
+    return set(map(Path, [*names, *(problem.file for problem in part.problems)]))
 
 
 def _covering(repository: Repository, manifests: set[Path], paths: Sequence[Path]) -> Iterator[DeclaredSource]:
-    """Yield the fewest sources for exactly these files. Unlike a list of files, a directory covers new ones too."""
+    """Yield the fewest declared sources that cover exactly the files in `manifests`.
+
+    A directory is preferred to a list of files, because it also covers files that are added later.
+    """
 
     @cache
     def holds_only_these(directory: Path, *, recursive: bool) -> bool:
@@ -60,8 +65,10 @@ def _covering(repository: Repository, manifests: set[Path], paths: Sequence[Path
     for file in sorted(manifests):
         if file not in remaining:
             continue
-        above = [each for each in reversed(file.parents) if repository.root in each.parents]
-        trees = (each for each in above if _branches(each, remaining) and holds_only_these(each, recursive=True))
+        above = [parent for parent in reversed(file.parents) if repository.root in parent.parents]
+        trees = (
+            parent for parent in above if _branches(parent, remaining) and holds_only_these(parent, recursive=True)
+        )
         tree = next(trees, None)
         path = tree or (file.parent if holds_only_these(file.parent, recursive=False) else file)
         if file not in (covered := set(files.applied(repository, path, recursive=bool(tree)))):  # kubectl skips it
@@ -71,6 +78,9 @@ def _covering(repository: Repository, manifests: set[Path], paths: Sequence[Path
 
 
 def _branches(directory: Path, manifests: set[Path]) -> bool:
-    """Return whether this is the deepest directory that holds several directories of the manifests."""
+    """Return whether the manifests below the directory are spread over several of its subdirectories.
+
+    Manifests that are directly in the directory count as one more subdirectory.
+    """
     below = [file.parent for file in manifests if file.is_relative_to(directory)]
-    return len({each.relative_to(directory).parts[:1] for each in below}) > 1
+    return len({file.relative_to(directory).parts[:1] for file in below}) > 1

@@ -1,4 +1,4 @@
-"""Says what a group of rendered objects verifiably is."""
+"""Describes in a few words what an environment was rendered from, such as "charts with default values"."""
 
 from __future__ import annotations
 
@@ -34,11 +34,15 @@ def _describe_unapplied_values(group: Group) -> str:
 
 
 def _namespace_of_another_stage(group: Group) -> str:
-    """Return a production namespace if the group is named like pre-production, or else the reverse, if there is one."""
+    """Return a namespace whose name suggests another stage than the rest of the group, or an empty string.
+
+    For a group that is named like pre-production, this is a production namespace. For any other group, it is a
+    pre-production namespace, unless all of its namespaces are named like that.
+    """
     namespaces = sorted({workload.namespace for workload in group.workloads})
     if is_pre_production(group.label):
         return next(iter(group.production_namespaces), "")
-    early = [each for each in namespaces if is_pre_production(environment_label([stage_word(each)]))]
+    early = [namespace for namespace in namespaces if is_pre_production(environment_label([stage_word(namespace)]))]
     return early[0] if 0 < len(early) < len(namespaces) else ""
 
 

@@ -1,6 +1,6 @@
-"""What the names of directories, files and namespaces conventionally say about where their content is deployed.
+"""Guesses from the names of directories, files and namespaces where their content is deployed, such as `prod`.
 
-These are guesses. They may group and name environments, add a gap or become a proposal, but never leave anything out.
+A guess may group or name environments, add a gap, or lead to a proposal. It never excludes anything from the audit.
 """
 
 from __future__ import annotations
@@ -114,7 +114,9 @@ def _is_aside(parent: str, segment: str, workload_names: Collection[str]) -> boo
     if name in _PRESENTATIONS and parent in _PARENTS_OF_ENVIRONMENTS:
         return False
     if name in (*_ALSO_APPLICATIONS, *_PRESENTATIONS):
-        return parent not in _PARENTS_OF_APPLICATIONS and not any(name in _words(each) for each in workload_names)
+        return parent not in _PARENTS_OF_APPLICATIONS and not any(
+            name in _words(workload_name) for workload_name in workload_names
+        )
     if _TEST_SUITE.fullmatch(name) and not is_production(name) and not _END_TO_END.fullmatch(name):
         is_application = parent in _PARENTS_OF_APPLICATIONS or name in workload_names
         return not is_application and parent not in _PARENTS_OF_ENVIRONMENTS

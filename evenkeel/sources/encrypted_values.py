@@ -1,6 +1,6 @@
-"""Decides whether the Helm values that SOPS has encrypted may change how pods run, by what a chart does with them.
+"""Decides whether Helm values that SOPS has encrypted may change how pods run, from how the chart uses them.
 
-The name of a key is no evidence that its value is harmless: a template can branch on any value.
+The name of a key does not show that its value is harmless, because a template can branch on any value.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Corrects the first guess at which GitOps resources belong to one cluster, from what they turn out to install."""
+"""Corrects the initial grouping of GitOps resources into clusters, once it is known what they install.
+
+An entry point is a group of GitOps resources from which rendering starts. It is split by stage if that keeps it from
+installing the same workload twice. An unnamed group is dropped if another group installs all of its objects.
+"""
 
 from __future__ import annotations
 
@@ -63,7 +67,11 @@ def _defines_workload_twice(group: Group) -> bool:
         gap.name for part in group.parts for gap in part.rendered.gaps if gap.reason_code is ReasonCode.DEFINED_TWICE
     }
     documents = (document for part in group.parts for document in part.rendered.documents)
-    return any(each.reference in repeated for each in documents if each.kind in _WORKLOAD_KINDS or is_installer(each))
+    return any(
+        document.reference in repeated
+        for document in documents
+        if document.kind in _WORKLOAD_KINDS or is_installer(document)
+    )
 
 
 def _splits(group: Group) -> Iterator[list[Group]]:
@@ -84,11 +92,11 @@ def _staged_name(group: Group, installer: Document) -> str:
 
 def _only_stage(group: Group, label: str, stages: dict[int, str]) -> Group:
     def of_stage(part: Part) -> Part:
-        documents = [each for each in part.rendered.documents if stages.get(id(each), "") in ("", label)]
+        documents = [document for document in part.rendered.documents if stages.get(id(document), "") in ("", label)]
         return replace(part, rendered=Rendered(documents, list(part.rendered.gaps), part.rendered.inputs))
 
     own = replace(group, label=label, path=".", parts=list(map(of_stage, group.parts)))
     files = {document.location.file for part in own.parts for document in part.rendered.documents}
-    read = (each for each in group.installers if each.layers or each.location.file in files)
-    skipped = {each.reference for each in read} - {each.reference for each in own.installers}
+    read = (installer for installer in group.installers if installer.layers or installer.location.file in files)
+    skipped = {installer.reference for installer in read} - {installer.reference for installer in own.installers}
     return replace(own, skipped=tuple(sorted(skipped)))

@@ -54,7 +54,8 @@ def read_environments(
 ) -> list[Environment]:
     """Return the declared environments that have a source in the paths, or else what `discover` finds in them.
 
-    `policy` and `patterns` are the values of `--policy` and `--environment`. What the user asks for gates.
+    `policy` and `patterns` are the values of `--policy` and `--environment`. An environment that the user explicitly
+    asks for gates the audit, which means that its findings can fail it.
 
     Raises:
         ProfileError: The policy is invalid.
@@ -72,7 +73,7 @@ def read_environments(
     environments = declared_rendering.render_selected(declaration, within, patterns)
     is_whole = len(environments) == len(declaration.environments)
     outside = declared_inputs.outside(declaration.repository, environments) if is_whole else []
-    return [dataclasses.replace(each, outside=outside) for each in environments]
+    return [dataclasses.replace(environment, outside=outside) for environment in environments]
 
 
 def discover(paths: Sequence[str | Path], options: RenderOptions) -> list[Environment]:
@@ -154,11 +155,11 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     if (options.values or options.set_values) and helm_chart.KIND not in kinds:
         raise OSError("Helm values were given, but the input has no Chart.yaml; name the directory of a chart")
     _check_count(len({source.variant for inventory in inventories.values() for source in inventory.sources}))
-    dump_files = several.dump_files([file for each in inventories.values() for file in each.files], top)
+    dump_files = several.dump_files([file for inventory in inventories.values() for file in inventory.files], top)
     for inventory in inventories.values():
         inventory.files = [file for file in inventory.files if file not in dump_files]
     results = [render_repository(repository, inventory, top) for repository, inventory in inventories.items()]
-    parts = [each for result in results for part in result.parts for each in alternatives.split(part)]
+    parts = [split_part for result in results for part in result.parts for split_part in alternatives.split(part)]
     named_paths = [path.resolve() if path.is_dir() else path.parent.resolve() / path.name for path in paths]
     disabled = commented_out_paths(parts) - {*named_paths, *directories}
     parts = [part for part in parts if part.path not in disabled or _may_run_pods(part)]
@@ -170,8 +171,8 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     apart = [part for part in parts if part.is_of_another_tool and has_flux_cluster]
     other_groups = group_parts([part for part in parts if part not in apart], top, keep_lone_label=has_flux_cluster)
     other_groups += group_parts(apart, top)
-    others = [each for group in other_groups for each in follow_installers(group)]
-    groups = [each for group in (*installed, *others) for each in stages.split(group)]
+    others = [followed for group in other_groups for followed in follow_installers(group)]
+    groups = [stage for group in (*installed, *others) for stage in stages.split(group)]
     all_parts = [*parts, *(part for group in (*installed, *others) for part in group.parts)]
     plain_files = {file for inventory in inventories.values() for file in inventory.files}
     unrendered = [part for part in parts if part.is_unrendered_helmfile]
@@ -181,8 +182,8 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     read_paths = frozenset(((plain_files - named) | inputs) - left_out)
     dumps = sorted(os.path.relpath(file, top) for file in dump_files)
     return [
-        dataclasses.replace(each, read_paths=read_paths, unrendered_paths=named - read_paths, outside=dumps)
-        for each in environments or [assemble(naming.WHOLE_INPUT, [])]
+        dataclasses.replace(environment, read_paths=read_paths, unrendered_paths=named - read_paths, outside=dumps)
+        for environment in environments or [assemble(naming.WHOLE_INPUT, [])]
     ]
 
 

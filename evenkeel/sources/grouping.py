@@ -85,7 +85,7 @@ class Group:
     @cached_property
     def is_flux_cluster(self) -> bool:
         """Whether Flux starts here: it has the bootstrap Kustomization, or has Kustomizations in `clusters/NAME`."""
-        kustomizations = {each.reference for each in self.installers if each.kind == "Kustomization"}
+        kustomizations = {installer.reference for installer in self.installers if installer.kind == "Kustomization"}
         if not self.gitops or self.is_remote_cluster or not kustomizations:
             return False
         return _FLUX_BOOTSTRAP in kustomizations or any(
@@ -105,7 +105,9 @@ class Group:
     @cached_property
     def production_namespaces(self) -> list[str]:
         """The namespaces of the workloads that are named like production, such as `shop-prod`."""
-        return sorted({each.namespace for each in self.workloads if is_production(stage_word(each.namespace))})
+        return sorted(
+            {workload.namespace for workload in self.workloads if is_production(stage_word(workload.namespace))}
+        )
 
     @cached_property
     def files(self) -> set[str]:
@@ -124,7 +126,9 @@ def program_of(workload: Object) -> str:
     """Return the name of a workload's first image as it would be in any environment, or an empty string."""
     if not isinstance(workload, Deployment | StatefulSet | DaemonSet):
         return ""
-    return next((without_stage(image_name(each.image)) for each in workload.spec.template.spec.containers or ()), "")
+    return next(
+        (without_stage(image_name(container.image)) for container in workload.spec.template.spec.containers or ()), ""
+    )
 
 
 class _Key(NamedTuple):

@@ -1,4 +1,4 @@
-"""Guesses, without rendering, which directories GitOps resources install. This only orders the work."""
+"""Guesses, without rendering, which directories GitOps resources install. The guess only sets the rendering order."""
 
 from __future__ import annotations
 

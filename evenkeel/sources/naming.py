@@ -39,7 +39,7 @@ def name_groups(groups: Sequence[Group], purposes: Sequence[Purpose]) -> list[st
             choices[index] = [f"other files in {located}"] * 2 + [by_file]
     names: dict[int, str] = {}
     for level in range(len(choices[0])):
-        wanted = {index: each[level] for index, each in enumerate(choices) if index not in names}
+        wanted = {index: names_by_level[level] for index, names_by_level in enumerate(choices) if index not in names}
         claims = Counter((name, ranks[index]) for index, name in wanted.items())
         for index in sorted(wanted, key=ranks.__getitem__):
             if claims[wanted[index], ranks[index]] == 1 and wanted[index] not in names.values():
@@ -91,7 +91,9 @@ def _choices(group: Group, deployed: Sequence[Group]) -> list[str]:
 
 
 def _runs_only_production(group: Group) -> bool:
-    return bool(group.workloads) and {each.namespace for each in group.workloads} == set(group.production_namespaces)
+    return bool(group.workloads) and {workload.namespace for workload in group.workloads} == set(
+        group.production_namespaces
+    )
 
 
 def _with_label(path: str, label: str) -> str:

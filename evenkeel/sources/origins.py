@@ -1,6 +1,7 @@
 """Decides whether the URL in a GitOps resource names the repository that is being audited.
 
-A wrong yes hides the workloads of another repository, while a wrong no is a visible gap. So doubt means no.
+When in doubt, the answer is no. A wrong "yes" would hide the workloads of another repository, whereas a wrong "no" only
+results in a gap that the user can see.
 """
 
 from __future__ import annotations

@@ -29,9 +29,10 @@ class Prerequisites:
         self._repository = repository
 
     def missing_from(self, documents: Sequence[Document]) -> list[Document]:
-        """Return the Kustomizations that those among a cluster's `documents` depend on, and that it lacks.
+        """Return the Kustomizations that a cluster's Kustomizations depend on, but that are not in its `documents`.
 
-        One that another of them may install is left for a later call, so that it gets the other's patches.
+        If one missing Kustomization may install another, only the first is returned. The second is left for a later
+        call, so that it gets the patches of the first.
         """
         present = [document for document in documents if document.group == _GROUP]
         needed = {
@@ -41,7 +42,9 @@ class Prerequisites:
         }
         missing = needed - {(document.namespace, document.name) for document in present}
         found = [self._shared[key] for key in sorted(missing) if key in self._shared]
-        outermost = [each for each in found if not any(self._may_install(other, each) for other in found)]
+        outermost = [
+            candidate for candidate in found if not any(self._may_install(other, candidate) for other in found)
+        ]
         return outermost or found
 
     def _may_install(self, parent: Document, child: Document) -> bool:

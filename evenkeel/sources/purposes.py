@@ -1,7 +1,7 @@
-"""Guesses what each environment of a repository is for. The guesses only name environments and become proposals.
+"""Guesses what each environment of a repository is for. The guesses are only used for names and proposals.
 
-A name alone is too weak even for a proposal: the repository must also have the deployed environment that one precedes,
-illustrates or was replaced by.
+A name such as `dev` or `examples` is not enough evidence, even for a proposal. The repository must also contain the
+deployed environment that this environment is an earlier stage of, is an example of, or was replaced by.
 """
 
 from __future__ import annotations
@@ -118,8 +118,8 @@ def _has_only_helm_releases(group: Group) -> bool:
 def _is_replaced(group: Group, groups: Sequence[Group]) -> bool:
     """Return whether GitOps resources install the same workloads in the same environment, from other files."""
     label = canonical_label(group.label)
-    rivals = [each for each in groups if each.gitops and canonical_label(each.label) == label]
-    return bool(label and group.workloads) and any(group.components <= each.components for each in rivals)
+    rivals = [other for other in groups if other.gitops and canonical_label(other.label) == label]
+    return bool(label and group.workloads) and any(group.components <= rival.components for rival in rivals)
 
 
 def _is_starting_point(group: Group, groups: Sequence[Group]) -> bool:
@@ -128,38 +128,45 @@ def _is_starting_point(group: Group, groups: Sequence[Group]) -> bool:
         return False
     if group.has_only_chart_defaults:
         return True
-    others = [each for each in groups if each is not group and not template_directory(Path(each.directory).parts)]
+    others = [other for other in groups if other is not group and not template_directory(Path(other.directory).parts)]
     segments = Path(group.directory).parts
     if template_directory(segments):
-        return len(group.components) <= sum(len(each.components) for each in others if each.label or each.gitops)
+        return len(group.components) <= sum(len(other.components) for other in others if other.label or other.gitops)
     base = next((index for index, segment in enumerate(segments, 1) if segment in ("base", "bases")), 0)
-    overlays = [each for each in others if each.label or is_production(each.directory)]
-    if not base or all(is_pre_production(_description(each)) for each in overlays):
+    overlays = [other for other in others if other.label or is_production(other.directory)]
+    if not base or all(is_pre_production(_description(overlay)) for overlay in overlays):
         return False
     base_directory = group.top.joinpath(*segments[:base])
-    inputs = (path for each in overlays for part in each.parts for path in part.rendered.inputs)
-    components = {name for each in overlays for name in each.components}
+    inputs = (path for overlay in overlays for part in overlay.parts for path in part.rendered.inputs)
+    components = {name for overlay in overlays for name in overlay.components}
     is_repeated = bool(group.components) and group.components <= components
     return is_repeated or any(path.is_relative_to(base_directory) for path in inputs)
 
 
 def _precedes(group: Group, deployed: Sequence[Group]) -> bool:
-    """Return whether the deployed groups can be the production of a group that is named like pre-production.
+    """Return whether a group that is named like pre-production can be an earlier stage of the `deployed` groups.
 
-    A utility beside the environments can't, and neither can a production cluster that is still nearly empty.
+    The result is false for a utility that shares too few workloads with them, and also if the production cluster is
+    still nearly empty.
     """
-    components = {name for each in deployed for name in each.components}
-    sources = {(workload.file, workload.line) for each in deployed for workload in each.workloads}
-    renamed = {without_stage(each.name) for each in group.workloads if (each.file, each.line) in sources}
-    programs = {program_of(workload) for each in deployed for workload in each.workloads}
-    namesakes = {without_stage(each.name) for each in group.workloads if programs and program_of(each) not in programs}
+    components = {name for other in deployed for name in other.components}
+    sources = {(workload.file, workload.line) for other in deployed for workload in other.workloads}
+    renamed = {
+        without_stage(workload.name) for workload in group.workloads if (workload.file, workload.line) in sources
+    }
+    programs = {program_of(workload) for other in deployed for workload in other.workloads}
+    namesakes = {
+        without_stage(workload.name)
+        for workload in group.workloads
+        if programs and program_of(workload) not in programs
+    }
     shared = group.components & ((components - namesakes) | renamed)
     if components and len(shared) >= _MIN_SHARED_FRACTION * len(group.components):
         return True
     # `dev-portal` may be an application, but `dev` is not.
     segments = Path(_description(group)).parts
     is_plain_stage = any(is_pre_production(name) and not without_stage(name) for name in segments)
-    in_production = {name for each in deployed if is_production(_description(each)) for name in each.components}
+    in_production = {name for other in deployed if is_production(_description(other)) for name in other.components}
     return is_plain_stage and len(in_production) >= max(len(group.components), 1)
 
 

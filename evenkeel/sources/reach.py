@@ -1,4 +1,7 @@
-"""Reads from a resource which kinds and namespaces are affected if it is not rendered. Empty means any."""
+"""Works out which kinds and namespaces may be missing from a snapshot when a resource cannot be rendered.
+
+An empty result means that any kind or any namespace may be affected.
+"""
 
 from __future__ import annotations
 

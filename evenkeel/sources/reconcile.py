@@ -169,9 +169,10 @@ class _Clusters:
         return self._followed <= MAX_GITOPS_RESOURCES.value
 
     def remove_reinstalled(self, entry_point: Iterable[Document]) -> None:
-        """Remove the entry point's objects without a namespace that a GitOps resource installs unchanged into one.
+        """Remove the entry point's objects that have no namespace, if a GitOps resource also installs them into one.
 
-        A kustomization may list the Application that installs it. Its objects then run once, where that says.
+        A kustomization may list the Application that installs that same kustomization. Its objects are then rendered
+        twice, but they run only once, in the Application's namespace.
         """
         objects = self._objects[LOCAL]
         placed: dict[Location, list[Document]] = defaultdict(list)
@@ -181,7 +182,7 @@ class _Clusters:
         for document in entry_point:
             identity = (document.group, document.reference)
             if objects.get(identity) is document and any(
-                _is_placed(document, each) for each in placed[document.location]
+                _is_placed(document, other) for other in placed[document.location]
             ):
                 del objects[identity]
 

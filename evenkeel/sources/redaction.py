@@ -1,7 +1,7 @@
-"""Shortens the error messages of Helm and Kustomize to one line that quotes no values.
+"""Shortens the error messages of Helm and Kustomize to one line that contains no confidential values.
 
-Two measures apply, so that one still holds when a program changes its wording: the known forms of quotes and dumps are
-cut, and whatever repeats a part of a confidential input is replaced.
+There are two safeguards, so that one still works if a program changes its wording. First, the known ways in which these
+programs quote or dump values are removed. Second, any text that repeats part of a confidential input is replaced.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Renders a repository once: first what its GitOps resources install, then everything that they leave out."""
+"""Renders a repository: first the sources that its GitOps resources install, and then all remaining sources."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
         values = list(unused_files.unapplied_values(repository, [f for f in loose_files if f not in used], top))
         for part in (part for part in result.parts if part.kind == helm_chart.KIND and not part.label):
             fits = partial(helm_chart.may_override, repository, part.path)
-            part.unapplied_values = list(filter(fits, (each.path for each in values)))
+            part.unapplied_values = list(filter(fits, (source.path for source in values)))
         result.parts += [replace(part, chart=_chart_of(part.path, result.parts)) for part in values]
     return result
 
@@ -147,12 +147,15 @@ def follow_installers(group: Group, chart_sources: _ChartSources | None = None) 
 
     clusters = with_installed(group.parts, known_elsewhere, missing_from)
     lacking = _lacking_sources([document for part in clusters.values() for document in part.rendered.documents])
-    borrowed = [*added, *(each for each in offered if (each.kind, each.name) in lacking)]
+    borrowed = [*added, *(document for document in offered if (document.kind, document.name) in lacking)]
     files = frozenset(document.location.file for document in borrowed)
     beside = {
-        each.reference for file in files for each in plain.read_file(repository, file).documents if is_installer(each)
+        document.reference
+        for file in files
+        for document in plain.read_file(repository, file).documents
+        if is_installer(document)
     }
-    skipped = (*group.skipped, *sorted(beside - {each.reference for each in (*added, *group.installers)}))
+    skipped = (*group.skipped, *sorted(beside - {document.reference for document in (*added, *group.installers)}))
     local = replace(group, parts=[clusters.pop(LOCAL)], entry_point=group.parts, borrowed_files=files, skipped=skipped)
     return [local, *(replace(local, label=name, parts=[part], destination=name) for name, part in clusters.items())]
 
@@ -161,7 +164,7 @@ def _lacking_sources(documents: Sequence[Document]) -> set[tuple[str, str]]:
     """Return the kinds and names of the Flux sources that the documents refer to, and that are not among them."""
     fields = ("spec.sourceRef", "spec.chartRef", "spec.chart.spec.sourceRef")
     references = (unstructured.mapping(document.content, path) for document in documents for path in fields)
-    wanted = {(unstructured.text(each, "kind"), unstructured.text(each, "name")) for each in references}
+    wanted = {(unstructured.text(reference, "kind"), unstructured.text(reference, "name")) for reference in references}
     return wanted - {(document.kind, document.name) for document in documents}
 
 
@@ -215,9 +218,10 @@ def _scan_targets(repository: Repository, sources: Sequence[Source]) -> dict[Sou
 
 
 def _next_sources(repository: Repository, targets: Mapping[Source, set[str]], bootstraps: set[Source]) -> list[Source]:
-    """Return the sources that no other one seems to install, or else those that install themselves, or else all.
+    """Return the sources to render next: those that no other source seems to install.
 
-    Clusters that share a bootstrap with a variable in its path all seem to install each other.
+    If there are none, return the sources that install themselves, or else all sources. The fallback is needed because
+    clusters that share a bootstrap with a variable in its path all seem to install each other.
     """
     installers: dict[str, set[Source]] = defaultdict(set)
     for source, patterns in targets.items():
@@ -232,7 +236,9 @@ def _next_sources(repository: Repository, targets: Mapping[Source, set[str]], bo
     self_installing = []
     for source in targets:
         path = repository.label(source.path)
-        claimants = {each for pattern in installers if is_targeted(path, [pattern]) for each in installers[pattern]}
+        claimants = {
+            installer for pattern in installers if is_targeted(path, [pattern]) for installer in installers[pattern]
+        }
         if claimants <= {source} or source in bootstraps:
             not_targeted.append(source)
         elif source in claimants:

@@ -20,10 +20,11 @@ from evenkeel.sources.model import Document, Overlay
 
 
 def split(group: Group) -> Iterator[Group]:
-    """Yield the group without its pre-production namespaces, and then a group for each stage of those.
+    """Yield the group without its pre-production namespaces, and then one group for each pre-production stage.
 
-    A namespace is pre-production if its name or its overlays say so, and another one, of which they don't, runs some
-    of the same workloads and images. Gaps stay in all groups, because they may belong to any.
+    A namespace is split off if its name or its overlays suggest pre-production, and a namespace without such a sign
+    runs some of the same workloads and images. Every resulting group keeps the gaps, because a gap may belong to any of
+    them.
     """
     if group.side_directory or is_pre_production(group.label):
         yield group
@@ -33,15 +34,19 @@ def split(group: Group) -> Iterator[Group]:
     for workload in group.workloads:
         by_namespace[workload.namespace].append(workload)
     stages = {
-        namespace: _stage(namespace, {_source_label(group, documents.get(id(each))) for each in workloads})
+        namespace: _stage(namespace, {_source_label(group, documents.get(id(workload))) for workload in workloads})
         for namespace, workloads in by_namespace.items()
     }
     names = {
-        namespace: {(without_stage(each.name), program_of(each)) for each in each_list}
-        for namespace, each_list in by_namespace.items()
+        namespace: {(without_stage(workload.name), program_of(workload)) for workload in workloads}
+        for namespace, workloads in by_namespace.items()
     }
     later = {name for namespace in names if not is_pre_production(stages[namespace]) for name in names[namespace]}
-    early = [each for each in names if is_pre_production(stages[each]) and not later.isdisjoint(names[each])]
+    early = [
+        namespace
+        for namespace in names
+        if is_pre_production(stages[namespace]) and not later.isdisjoint(names[namespace])
+    ]
     if is_production(group.label):  # what a production cluster runs is never pre-production
         early = []
     remaining = [stage for namespace, stage in stages.items() if namespace not in early]

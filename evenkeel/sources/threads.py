@@ -1,4 +1,4 @@
-"""Runs renderers side by side."""
+"""Runs renderers in parallel threads."""
 
 from __future__ import annotations
 

@@ -1,6 +1,7 @@
 """Recognizes the directories that a package manager or another tool has filled, by the files that the tool writes.
 
-A name is not enough: it would let `node_modules/web.yaml` or `.deploy/web.yaml` hide a workload from the audit.
+The directory's name is not used as evidence, because a file such as `node_modules/web.yaml` or `.deploy/web.yaml` could
+then hide a workload from the audit.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Finds the values that are only known in the cluster, and decides whether they matter for availability.
 
-Such a value is a `${variable}` that was not substituted, or is encrypted with SOPS. In a host name or a password it is
-harmless. In a replica count or a scheduling rule, the object can't be evaluated.
+Such a value is either a `${variable}` that was not substituted or a value that SOPS has encrypted. An unknown host name
+or password is harmless. An object with an unknown replica count or scheduling rule can't be evaluated.
 """
 
 from __future__ import annotations

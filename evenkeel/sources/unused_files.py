@@ -1,4 +1,7 @@
-"""Makes gaps of files that are no manifests and that nothing renders, but that probably decide what runs."""
+"""Reports gaps for files that are not manifests and are not rendered, but that probably affect what runs.
+
+Examples are an Ansible task that contains a workload, an encrypted file, and Helm values that no chart was given.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,7 @@
-"""Keeps Helm from opening a URL or a file for a chart's values schema, and lets it enforce the rest.
+"""Removes external references from a chart's values schema, so that Helm opens no URL or file to validate values.
 
-A schema only rejects values, so the rendered objects are the same with less of it.
+Helm still enforces the rest of the schema. A schema can only reject values, so relaxing it does not change the rendered
+objects.
 """
 
 from __future__ import annotations
@@ -21,9 +22,10 @@ _NOT_MONOTONIC = frozenset({"not", "oneOf", "if", "maxContains", "unevaluatedPro
 
 
 def self_contained(content: bytes) -> bytes:
-    """Return a schema in which each reference to another document accepts anything.
+    """Return the schema with each reference to another document replaced by one that accepts any value.
 
-    If that could reject values which the original accepts, the whole schema accepts anything.
+    With keywords such as `not`, that change could reject values which the original accepts. The result is then an empty
+    schema, which accepts all values.
 
     Raises:
         SourceError: The schema is no JSON.
@@ -31,26 +33,34 @@ def self_contained(content: bytes) -> bytes:
     if not content:
         return content
     schema, mappings = _parse(content)
-    references = [(each, key) for each in mappings for key in _REFERENCES if _is_external(each, key)]
+    references = [(subschema, key) for subschema in mappings for key in _REFERENCES if _is_external(subschema, key)]
     if references:
         # Below an identifier, `#` means that part and not the whole schema.
-        is_bundle = any(_is_external(each, key) for each in mappings if each is not schema for key in _IDENTIFIERS)
-        if is_bundle or not isinstance(schema, dict) or any(_NOT_MONOTONIC & each.keys() for each in mappings):
+        is_bundle = any(
+            _is_external(subschema, key) for subschema in mappings if subschema is not schema for key in _IDENTIFIERS
+        )
+        if (
+            is_bundle
+            or not isinstance(schema, dict)
+            or any(_NOT_MONOTONIC & subschema.keys() for subschema in mappings)
+        ):
             return b"{}"
         schema[_ANYTHING] = {}
-    for each, key in references:
-        each[key] = f"#/{_ANYTHING}"
-    for each in mappings:
+    for subschema, key in references:
+        subschema[key] = f"#/{_ANYTHING}"
+    for subschema in mappings:
         for key in (*_IDENTIFIERS, "$schema"):
-            if _is_external(each, key):
-                del each[key]  # with an identifier, `#` would refer to that URL
+            if _is_external(subschema, key):
+                del subschema[key]  # with an identifier, `#` would refer to that URL
     return json.dumps(schema).encode()
 
 
 def refers_elsewhere(content: bytes) -> bool:
     """Return whether a schema refers to another document, so that Helm may reject values that an audit accepts."""
     try:
-        return any(_is_external(each, key) for each in _parse(content)[1] for key in (*_REFERENCES, "$schema"))
+        return any(
+            _is_external(subschema, key) for subschema in _parse(content)[1] for key in (*_REFERENCES, "$schema")
+        )
     except SourceError:
         return False
 

@@ -1,4 +1,4 @@
-"""Reads from an address how a client connects: to which port, by which kind of name, and with which protocol."""
+"""Works out from a configured address how a client connects: its port, its kind of host name and its protocol."""
 
 from __future__ import annotations
 
@@ -20,8 +20,12 @@ _LOOKUP = re.compile(r"\b(?:nslookup|getent|dig)\b")
 
 
 def port_settings(settings: Sequence[Setting]) -> PortSettings:
-    """Return the ports that a container gets apart from their hosts."""
-    numbers = ((key_words(each.key), each.text) for each in settings if len(each.text) < 6 and each.text.isdecimal())
+    """Return the ports that are set separately from their hosts, keyed by the words before "port" in the key."""
+    numbers = (
+        (key_words(setting.key), setting.text)
+        for setting in settings
+        if len(setting.text) < 6 and setting.text.isdecimal()
+    )
     return {words[:-1]: int(text) for words, text in numbers if len(words) > 1 and words[-1] == "port"}
 
 
@@ -37,10 +41,14 @@ def read_call(
     """Return how the container connects to the Service that a setting names."""
     if mention.host in inventory.services.ingress_by_host or setting.field.startswith("annotation "):
         return Call(setting.field)  # a proxy makes the connection
-    known = {number for each in service.spec.ports or () for number in (each.port, each.target)}
+    known = {number for service_port in service.spec.ports or () for number in (service_port.port, service_port.target)}
     if service.headless:
-        containers = (each for server in inventory.behind(service) for each in server.spec.running_containers)
-        known.update(port.container_port for each in containers for port in each.ports or ())
+        containers = (
+            server_container
+            for server in inventory.behind(service)
+            for server_container in server.spec.running_containers
+        )
+        known.update(port.container_port for server_container in containers for port in server_container.ports or ())
     if mention.has_colon or (mention.port in known and not mention.scheme):
         port = mention.port
     else:
@@ -63,7 +71,11 @@ def is_host_alias(component: Component, host: str) -> bool:
 
 
 def _is_looked_up(component: Component, container: Container, mention: Mention) -> bool:
-    """The kubelet's variable for a Service is read as its name, but holds its address."""
+    """Return whether the container resolves the host through cluster DNS.
+
+    It does not if the host is one of the pod's host aliases, or if the container uses the kubelet's variable
+    `NAME_SERVICE_HOST`. That variable counts as a mention of the Service's name, but it holds the Service's IP address.
+    """
     variable = f"{mention.host.upper().replace('-', '_')}_SERVICE_HOST"
-    texts = (*(container.command or ()), *(container.args or ()), *(each.value for each in container.env or ()))
+    texts = (*(container.command or ()), *(container.args or ()), *(env_var.value for env_var in container.env or ()))
     return not is_host_alias(component, mention.host) and not any(variable in text for text in texts)

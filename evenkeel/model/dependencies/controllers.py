@@ -110,7 +110,7 @@ class Controllers:
         for ingress_class in self._snapshot.list_objects(IngressClass):
             if ingress_class.annotations.get(DEFAULT_CLASS_ANNOTATION) == "true":
                 return self.of_ingress_class(ingress_class.name)
-        known = [each for group in self._by_product.values() for each in group]
+        known = [component for group in self._by_product.values() for component in group]
         if not known and any(GKE_NODE_LABEL in node.labels for node in self._snapshot.list_objects(Node)):
             return Proxies()  # GKE serves an Ingress without a class with a cloud load balancer
         return self.proxies(known, identified=False)
@@ -124,9 +124,13 @@ class Controllers:
         searched = candidates or self._possible_proxies
         # Several installations of one product may share a controller name, so the class name is the better sign.
         for value in (name, controller):
-            if configured := [each for each in searched if value in self._snapshot.derive(_configured_classes, each)]:
+            if configured := [
+                candidate for candidate in searched if value in self._snapshot.derive(_configured_classes, candidate)
+            ]:
                 return self.proxies(_same_release(configured, ingress_class) or configured, identified=True)
-        unassigned = [each for each in candidates if not self._snapshot.derive(_configured_classes, each)]
+        unassigned = [
+            candidate for candidate in candidates if not self._snapshot.derive(_configured_classes, candidate)
+        ]
         if unassigned:
             return self.proxies(_same_release(unassigned, ingress_class) or unassigned, identified=bool(controller))
         return self.proxies(_same_release(self._possible_proxies, ingress_class), identified=False)

@@ -63,9 +63,10 @@ def from_profile(inventory: Inventory, profile: Profile) -> Iterator[Declaration
 
 
 def apply(inventory: Inventory, edges: Sequence[Edge], declarations: Iterable[Declaration]) -> list[Edge]:
-    """Return the edges with each declaration in place of those between its two ends. A later declaration wins.
+    """Return the edges after each declaration has replaced the edges from its source to its target.
 
-    A declaration for a Service also holds for its workloads, and the other way round.
+    A later declaration overrides an earlier one. A declaration whose source is a Service also applies to the workloads
+    behind that Service, and the other way round.
     """
     by_ends: dict[tuple[str, str], list[Edge]] = defaultdict(list)
     for edge in edges:
@@ -73,11 +74,13 @@ def apply(inventory: Inventory, edges: Sequence[Edge], declarations: Iterable[De
     for source, target, strength, evidence in declarations:
         components = inventory.behind(source) if isinstance(source, Service) else [source]
         services = [source] if isinstance(source, Service) else inventory.services_of(source)
-        sources = [each.reference for each in components] + [each.reference for each in services]
-        removed = [edge for each in sources if each != target for edge in by_ends.pop((each, target), ())]
+        sources = [component.reference for component in components] + [service.reference for service in services]
+        removed = [
+            edge for reference in sources if reference != target for edge in by_ends.pop((reference, target), ())
+        ]
         if strength is None:
             continue
-        declared = [Edge(each, target, strength, evidence) for each in sources[: len(components) or None]]
+        declared = [Edge(reference, target, strength, evidence) for reference in sources[: len(components) or None]]
         for edge in _replacements(removed, declared):
             if edge.source != target:
                 by_ends[edge.source, target].append(edge)
@@ -135,5 +138,5 @@ def _find(inventory: Inventory, name: str, default_namespace: str = "") -> Servi
     if service is not None and kind in ("", "Service"):
         return inventory.services.follow_aliases(service) or service
     components: Mapping[str, Component] = inventory.by_reference
-    references = (f"{each} {namespace}/{name}" for each in ([kind] if kind else WORKLOAD_KINDS))
+    references = (f"{candidate_kind} {namespace}/{name}" for candidate_kind in ([kind] if kind else WORKLOAD_KINDS))
     return next((components[reference] for reference in references if reference in components), None)

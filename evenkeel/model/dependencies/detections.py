@@ -1,4 +1,4 @@
-"""What detectors contribute to the dependency graph."""
+"""Defines the results that a detector can add to the dependency graph, such as entry points and gaps."""
 
 from __future__ import annotations
 

@@ -103,13 +103,16 @@ def _detections(inventory: Inventory) -> Iterator[Detection]:
 
 
 def _strongest(edges: Iterable[Edge]) -> list[Edge]:
-    """Return the first of the strongest edges among those that are otherwise alike, with all calls. Self edges go."""
+    """Merge duplicate edges into the strongest of them, which gets the calls of all. The first edge wins a tie.
+
+    An edge whose source is also its target is dropped, unless it selects particular pods with `target_labels`.
+    """
     strongest: dict[object, Edge] = {}
     for edge in edges:
         key = edge.source, edge.target, edge.external_only, edge.target_labels, edge.at_start
         first = strongest.setdefault(key, edge)
         if first is not edge:
-            stronger = max(first, edge, key=lambda each: STRENGTH_RANKS[each.strength])
+            stronger = max(first, edge, key=lambda candidate: STRENGTH_RANKS[candidate.strength])
             strongest[key] = replace(stronger, calls=tuple(dict.fromkeys(first.calls + edge.calls)))
     return [edge for edge in strongest.values() if edge.source != edge.target or edge.target_labels]
 

@@ -45,9 +45,9 @@ class ServiceDirectory:
         return self._of_pod(labels[2], labels[1], labels[0]) if len(labels) == 3 else None
 
     def search(self, host: str, namespace: str, domains: Iterable[str]) -> Service | None:
-        """Return what `resolve` does, or else the Service that the host names in one of the search domains."""
+        """Return the Service that the host resolves to, trying the host itself and then each search domain."""
         hosts = (host, *(f"{host}.{domain.lower().rstrip('.')}" for domain in domains))
-        return next(filter(None, (self.resolve(each, namespace) for each in hosts)), None)
+        return next(filter(None, (self.resolve(candidate, namespace) for candidate in hosts)), None)
 
     def by_reference(self, reference: str) -> Service | None:
         """Return the Service with this reference, such as `Service shop/db`, or None."""

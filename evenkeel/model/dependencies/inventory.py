@@ -1,4 +1,4 @@
-"""The workloads, pods and Services that can be the ends of an edge, with the indexes that detectors share."""
+"""Lists and indexes the workloads, pods and Services that the dependency graph can connect, for all detectors."""
 
 from __future__ import annotations
 
@@ -67,7 +67,9 @@ class Inventory:
         """Return the serving components whose pods have all of `labels`. `namespace` may be `ANY_NAMESPACE`."""
         index = self._cluster_wide_index if namespace == ANY_NAMESPACE else self._index
         candidates = index.candidates(namespace, labels)
-        return [each for each in candidates if each.serves and labels.items() <= each.pod_labels.items()]
+        return [
+            component for component in candidates if component.serves and labels.items() <= component.pod_labels.items()
+        ]
 
     def behind(self, service: Service) -> list[Component]:
         """Return the components whose pods the Service selects."""
@@ -91,11 +93,11 @@ class Inventory:
 
     @cached_property
     def _index(self) -> LabelIndex[Component]:
-        return LabelIndex((each.namespace, each.pod_labels, each) for each in self.components)
+        return LabelIndex((component.namespace, component.pod_labels, component) for component in self.components)
 
     @cached_property
     def _cluster_wide_index(self) -> LabelIndex[Component]:
-        return LabelIndex((ANY_NAMESPACE, each.pod_labels, each) for each in self.components)
+        return LabelIndex((ANY_NAMESPACE, component.pod_labels, component) for component in self.components)
 
 
 def inventory_of(snapshot: Snapshot) -> Inventory:

@@ -1,8 +1,11 @@
-"""Applies the measurements of evenkeel-dependencies.yaml to the dependency graph.
+"""Applies the measurements in evenkeel-dependencies.yaml to the dependency graph.
 
-Where sources disagree, the stronger one counts, because a wrong `soft` hides an outage: a measured `hard` overrides a
-declaration, and a measured `soft` overrides only an inference. A measurement expires when its caller changes. The call
-is then still known, so the dependency is inferred until it is measured again.
+When sources disagree, the stronger dependency wins, because wrongly treating a dependency as `soft` would hide an
+outage. A dependency that was measured as `hard` therefore overrides the user's declaration, but one that was measured
+as `soft` does not override a `hard` edge.
+
+A measurement expires when the calling workload changes. The call is still known to exist, so the dependency counts as
+inferred until it is measured again.
 """
 
 from __future__ import annotations
@@ -43,7 +46,11 @@ def from_measurements(
     strengths: dict[tuple[str, str], set[Strength]] = defaultdict(set)
     for edge in edges:
         strengths[edge.source, edge.target].add(edge.strength)
-    declared_ends = {(each.source.reference, each.target) for each in declared if isinstance(each, Declaration)}
+    declared_ends = {
+        (declaration.source.reference, declaration.target)
+        for declaration in declared
+        if isinstance(declaration, Declaration)
+    }
     for entry in entries:
         caller = inventory.by_reference.get(entry.caller)
         if caller is None or not entry.dependency.startswith("Service "):
@@ -58,7 +65,7 @@ def from_measurements(
             continue
         ends = _ends(inventory, caller, entry.dependency)
         if not (is_current and entry.strength is Strength.HARD):
-            if any(Strength.HARD in strengths[each] for each in ends):
+            if any(Strength.HARD in strengths[pair] for pair in ends):
                 continue
             if not is_current and not declared_ends.isdisjoint(ends):
                 continue

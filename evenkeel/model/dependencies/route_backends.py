@@ -11,7 +11,9 @@ from evenkeel.model.dependencies.inventory import Inventory
 
 def ingress_backends(ingress: Ingress, services: ServiceDirectory) -> list[Service]:
     """Return the backends of an Ingress."""
-    return services.existing((ingress.namespace, each.service.name) for _, each in ingress.backends if each.service)
+    return services.existing(
+        (ingress.namespace, backend.service.name) for _, backend in ingress.backends if backend.service
+    )
 
 
 def gateway_api_backends(route: Route, services: ServiceDirectory) -> list[Service]:
@@ -37,10 +39,10 @@ def istio_destinations(route: VirtualService, inventory: Inventory) -> list[tupl
         if rule.delegate is not None
     ]
     named = [
-        (inventory.services.resolve(weighted.destination.host, each.namespace), weighted.destination.subset)
-        for each in (route, *delegates)
-        if each is not None
-        for _, split in route_destinations(each)
+        (inventory.services.resolve(weighted.destination.host, virtual_service.namespace), weighted.destination.subset)
+        for virtual_service in (route, *delegates)
+        if virtual_service is not None
+        for _, split in route_destinations(virtual_service)
         for weighted in split
         if weighted.weight or not any(other.weight for other in split)
     ]

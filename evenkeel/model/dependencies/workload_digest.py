@@ -1,4 +1,4 @@
-"""A digest of what a workload runs, by which a measurement of its behavior expires."""
+"""Computes a digest of a workload's images, commands and variables. A measurement expires when the digest changes."""
 
 from __future__ import annotations
 
@@ -31,8 +31,14 @@ def _describe(container: Container) -> list[object]:
         container.image,
         [_without_password(word) for word in container.command or ()],
         [_without_password(word) for word in container.args or ()],
-        [(_without_password(f"{each.name}={each.value}"), _source(each.value_from)) for each in container.env or ()],
-        [(each.prefix, _name(each.config_map_ref), _name(each.secret_ref)) for each in container.env_from or ()],
+        [
+            (_without_password(f"{variable.name}={variable.value}"), _source(variable.value_from))
+            for variable in container.env or ()
+        ],
+        [
+            (source.prefix, _name(source.config_map_ref), _name(source.secret_ref))
+            for source in container.env_from or ()
+        ],
     ]
 
 

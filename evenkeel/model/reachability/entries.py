@@ -94,7 +94,9 @@ def routed_requests(snapshot: Snapshot) -> list[Request]:
     for attachment in attachments(inventory):
         proxies = attachment.proxies
         origin = Origin.OUTSIDE if proxies is not None and not proxies.targets else Origin.PROXY
-        clients = [each for target in proxies.targets for each in _components(inventory, target)] if proxies else []
+        clients = (
+            [component for target in proxies.targets for component in _components(inventory, target)] if proxies else []
+        )
         certain = proxies is None or proxies.strength is Strength.HARD
         for target in _targets(attachment, inventory):
             service = inventory.services.by_key.get(target.service)
@@ -154,8 +156,8 @@ def product_targets(route: CustomResource) -> Iterator[RouteTarget]:
 
 
 def product_route_targets(snapshot: Snapshot) -> list[RouteTarget]:
-    """Return the `product_targets` of all such routes that could be read."""
+    """Return the references to Services in all readable routes of Traefik, Contour and APISIX."""
     known = snapshot.derive(inventory_of).snapshot
     return [
-        each for kind, *_ in PRODUCT_ROUTES for route in known.list_objects(kind) for each in product_targets(route)
+        target for kind, *_ in PRODUCT_ROUTES for route in known.list_objects(kind) for target in product_targets(route)
     ]

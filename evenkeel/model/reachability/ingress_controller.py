@@ -1,4 +1,4 @@
-"""Tells which product serves an Ingress, because products read the same Ingress differently."""
+"""Identifies the ingress controller that serves an Ingress, because controllers read the same Ingress differently."""
 
 from __future__ import annotations
 
@@ -95,7 +95,7 @@ def default_certificate(snapshot: Snapshot, ingress: Ingress) -> tuple[str, str]
     Source: ingress-nginx documentation, "TLS/HTTPS", "Default SSL Certificate".
     """
     proxies = snapshot.derive(_controllers).of_ingress(ingress)
-    containers = (c for each in (proxies.components if proxies else ()) for c in each.spec.containers or ())
+    containers = (c for component in (proxies.components if proxies else ()) for c in component.spec.containers or ())
     secrets = {container.flags.get("default-ssl-certificate", "") for container in containers} - {""}
     namespace, _, name = secrets.pop().partition("/") if len(secrets) == 1 else ("", "", "")
     return (namespace, name) if name else None
@@ -113,10 +113,10 @@ def _configured_target_types(snapshot: Snapshot) -> set[str]:
 def _identify(snapshot: Snapshot, ingress: Ingress) -> IngressController:
     name = ingress.spec.ingress_class_name or ingress.annotations.get(CLASS_ANNOTATION, "")
     classes = snapshot.derive(inventory_of).snapshot.list_objects(IngressClass)
-    defaults = (each for each in classes if each.annotations.get(DEFAULT_CLASS_ANNOTATION) == "true")
-    ingress_class = next((each for each in classes if each.name == name) if name else defaults, None)
+    defaults = (candidate for candidate in classes if candidate.annotations.get(DEFAULT_CLASS_ANNOTATION) == "true")
+    ingress_class = next((candidate for candidate in classes if candidate.name == name) if name else defaults, None)
     proxies = snapshot.derive(_controllers).of_ingress(ingress)
-    images = (c.image for each in (proxies.components if proxies else ()) for c in each.spec.containers or ())
+    images = (c.image for component in (proxies.components if proxies else ()) for c in component.spec.containers or ())
     if len(running := set(map(proxy_product, images)) - {""}) == 1:
         return IngressController(running.pop(), True, ingress_class)
     if ingress_class is not None and (match := _PRODUCT.search(ingress_class.spec.controller)):

@@ -1,4 +1,4 @@
-"""Which endpoints kube-proxy chooses for a caller, if the Service prefers near ones.
+"""Determines the endpoints that kube-proxy chooses for a caller when the Service prefers nearby endpoints.
 
 Source: Kubernetes documentation, "Virtual IPs and Service Proxies" (traffic distribution) and "Topology Aware Routing".
 """

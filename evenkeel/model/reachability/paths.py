@@ -65,7 +65,7 @@ class Paths:
         """Yield the breaks that a control reports, once for each request that meets them."""
         of_requests = (trace.breaks for traces in self.traces.values() for trace in traces)
         for breaks in (*of_requests, *self.workloads.values()):
-            yield from (each for each in breaks if each.control == control)
+            yield from (break_ for break_ in breaks if break_.control == control)
 
 
 def trace_requests(snapshot: Snapshot, graph: DependencyGraph) -> Paths:
@@ -81,18 +81,18 @@ def trace_requests(snapshot: Snapshot, graph: DependencyGraph) -> Paths:
             except Unreadable as error:
                 unread[error.reason.text] = None
         return breaks and [
-            each for each in breaks if each.certainty > Certainty.UNCHECKED and not _may_exist(each, snapshot)
+            break_ for break_ in breaks if break_.certainty > Certainty.UNCHECKED and not _may_exist(break_, snapshot)
         ]
 
     inventory = snapshot.derive(inventory_of)
     traces = {}
     for service in inventory.services.by_key.values():
         own = passing(_SERVICE_HOPS, service)
-        found = [(each, own + passing(_REQUEST_HOPS, each)) for each in _with_anonymous(service, requests)]
+        found = [(request, own + passing(_REQUEST_HOPS, request)) for request in _with_anonymous(service, requests)]
         if any(breaks for _, breaks in found):
             traces[service.reference] = [_trace(request, breaks) for request, breaks in found]
     running = (component for component in inventory.components if component.serves)
-    workloads = {each.reference: breaks for each in running if (breaks := passing(_WORKLOAD_HOPS, each))}
+    workloads = {component.reference: breaks for component in running if (breaks := passing(_WORKLOAD_HOPS, component))}
     for call in graph.outside_calls:
         if call.source in inventory.by_reference and (breaks := passing(_OUTSIDE_HOPS, call)):
             workloads.setdefault(call.source, []).extend(breaks)
@@ -103,9 +103,14 @@ def trace_requests(snapshot: Snapshot, graph: DependencyGraph) -> Paths:
 
 
 def _endless_waits(snapshot: Snapshot, graph: DependencyGraph) -> Iterator[Break]:
-    """Yield a doubt for each workload in a cycle of waits. Only a cluster shows that its pods have ever started."""
+    """Yield a possible break for each workload that waits at startup for a Service whose pods wait for it in turn.
+
+    Only manifests are checked, because they do not show whether these pods have ever started.
+    """
     with suppress(Unreadable):  # APP-41 is then unknown
-        workloads = [] if snapshot.live else [each for each in snapshot.derive(all_workloads) if each.replicated]
+        workloads = (
+            [] if snapshot.live else [workload for workload in snapshot.derive(all_workloads) if workload.replicated]
+        )
         for workload, service, path in waiting_cycles(workloads, graph.edges):
             yield Break(
                 subject=workload.object,
@@ -125,11 +130,11 @@ def _with_anonymous(service: Service, requests: Mapping[str, Sequence[Request]])
 
 
 def _trace(request: Request, breaks: Sequence[Break]) -> Trace:
-    met = [each for each in breaks if each.port is None or each.port in request.ports]
-    dead_ports = [each.port for each in met if not each.partial]
+    met = [break_ for break_ in breaks if break_.port is None or break_.port in request.ports]
+    dead_ports = [break_.port for break_ in met if not break_.partial]
     has_open_port = any(port not in dead_ports for port in request.ports)
-    stops = [each for each in met if not each.partial and (each.port is None or not has_open_port)]
-    return Trace(request, met, max(stops, key=lambda each: each.certainty, default=None))
+    stops = [break_ for break_ in met if not break_.partial and (break_.port is None or not has_open_port)]
+    return Trace(request, met, max(stops, key=lambda stop: stop.certainty, default=None))
 
 
 def _may_exist(found: Break, snapshot: Snapshot) -> bool:

@@ -1,4 +1,4 @@
-"""The two ends of a connection, as far as the snapshot shows them, and whether a NetworkPolicy's rule matches them."""
+"""Describes the two ends of a connection, and decides whether a NetworkPolicy rule matches them."""
 
 from __future__ import annotations
 
@@ -160,9 +160,9 @@ def _match_block(snapshot: Snapshot, block: IPBlock, peer: Peer) -> Match:
 
 
 def match_addresses(block: IPBlock, known: Sequence[str]) -> Match:
-    """Return whether the block covers one of the `known` addresses or, without any, one that a pod may have.
+    """Return whether the ipBlock covers one of the `known` addresses or, if none is known, a possible pod address.
 
-    Plugins differ in whether an ipBlock covers pods, so that is never more than likely.
+    The result is at most `Match.LIKELY`, because network plugins differ in whether an ipBlock applies to pods.
     """
     try:
         network = ip_network(block.cidr, strict=False)
@@ -171,8 +171,14 @@ def match_addresses(block: IPBlock, known: Sequence[str]) -> Match:
     except ValueError:
         return Match.LIKELY
     ranges = addresses or [*_POD_RANGES, *([] if network.is_global or not network.prefixlen else [network])]
-    overlaps = [max(each, network, key=lambda n: n.prefixlen) for each in ranges if _overlap(each, network)]
-    is_open = any(not any(_overlap(e, each) and e.prefixlen <= each.prefixlen for e in excepted) for each in overlaps)
+    overlaps = [
+        max(address_range, network, key=lambda n: n.prefixlen)
+        for address_range in ranges
+        if _overlap(address_range, network)
+    ]
+    is_open = any(
+        not any(_overlap(e, overlap) and e.prefixlen <= overlap.prefixlen for e in excepted) for overlap in overlaps
+    )
     return Match.LIKELY if is_open else Match.NO
 
 
@@ -189,17 +195,23 @@ def _is_empty(selector: LabelSelector | None) -> bool:
 
 
 def _keys(selector: LabelSelector) -> set[str]:
-    return {*(selector.match_labels or ()), *(each.key for each in selector.match_expressions or ())}
+    return {*(selector.match_labels or ()), *(expression.key for expression in selector.match_expressions or ())}
 
 
 def _terms(selector: LabelSelector) -> set[str]:
     """Return the keys and values that a selector asks for, without those that it excludes."""
     labels = selector.match_labels or {}
-    required = (each for each in selector.match_expressions or () if each.operator in ("In", "Exists"))
-    return {*labels, *labels.values(), *(term for each in required for term in (each.key, *(each.values or ())))}
+    required = (
+        expression for expression in selector.match_expressions or () if expression.operator in ("In", "Exists")
+    )
+    return {
+        *labels,
+        *labels.values(),
+        *(term for expression in required for term in (expression.key, *(expression.values or ()))),
+    }
 
 
 def _has_unknown_terms(selector: LabelSelector) -> bool:
     values = [*(selector.match_labels or {}).values()]
-    values += (value for each in selector.match_expressions or () for value in each.values or ())
+    values += (value for expression in selector.match_expressions or () for value in expression.values or ())
     return any(is_placeholder(v) or is_redacted(v) for v in values) or bool(CONTROLLER_ADDED_LABELS & _keys(selector))

@@ -46,7 +46,7 @@ class Policies:
         self._selecting: dict[Component, list[NetworkPolicy]] = {}
         self._of_plugins: dict[str, list[Object]] = defaultdict(list)
         readable = (model for model in PLUGIN_POLICIES if model not in snapshot.unreadable)
-        for policy in (each for model in readable for each in snapshot.list_objects(model)):
+        for policy in (plugin_policy for model in readable for plugin_policy in snapshot.list_objects(model)):
             self._of_plugins[policy.namespace].append(policy)
         for other in snapshot.other_objects:  # other API groups, of which only the metadata is known
             if other.kind.endswith("NetworkPolicy"):
@@ -77,9 +77,9 @@ class Policies:
             return Decision(Match.YES)
         allowed = Match.UNLIKELY if peer.on_host_network else Match.NO
         for rule in (rule for policy in policies for rule in rules_of(policy, direction)):
-            ports = max((match_port(each, server, *port) for each in rule.ports or ()), default=Match.YES)
+            ports = max((match_port(rule_port, server, *port) for rule_port in rule.ports or ()), default=Match.YES)
             if ports > allowed:
-                peers = (match_peer(self._snapshot, each, own, peer) for each in rule.from_ or rule.to or ())
+                peers = (match_peer(self._snapshot, rule_peer, own, peer) for rule_peer in rule.from_ or rule.to or ())
                 allowed = max(allowed, min(ports, max(peers, default=Match.YES)))
         return Decision(allowed, policies)
 

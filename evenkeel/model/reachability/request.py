@@ -1,4 +1,4 @@
-"""A request on its way to a Service, and what can stop it."""
+"""Defines `Request`, the traffic from one client to a Service, and `Break`, a problem that makes requests fail."""
 
 from __future__ import annotations
 

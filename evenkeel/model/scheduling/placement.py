@@ -1,4 +1,4 @@
-"""How many pods of one template the nodes can take, whatever else runs there. Controls use it to explain a rule."""
+"""Computes how many pods of one template the nodes can take, ignoring other pods. Controls use this in findings."""
 
 from __future__ import annotations
 

@@ -101,7 +101,9 @@ def _selects_only(term: PodAffinityTerm, workload: Workload) -> bool:
         return False
     index = workload.snapshot.derive(workloads_by_labels)
     candidates = index.candidates(workload.namespace, term.label_selector.match_labels or {})
-    selected = {each.reference for each in candidates if selectors.matches(term.label_selector, each.pod_labels)}
+    selected = {
+        candidate.reference for candidate in candidates if selectors.matches(term.label_selector, candidate.pod_labels)
+    }
     return selected == {workload.reference}
 
 

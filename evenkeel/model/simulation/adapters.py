@@ -1,4 +1,4 @@
-"""The record with which a module in `operators` describes one operator."""
+"""Defines the types with which a module in `operators` describes a Kubernetes operator."""
 
 from __future__ import annotations
 

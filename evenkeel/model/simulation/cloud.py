@@ -1,4 +1,4 @@
-"""What a cloud adds to a cluster: spot instances, and nodes that are provisioned on demand."""
+"""Models two features of cloud clusters: spot instances, and nodes that are provisioned on demand."""
 
 from __future__ import annotations
 

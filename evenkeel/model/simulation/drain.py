@@ -31,10 +31,10 @@ def drain(
     own_refusal: OwnRefusal = lambda _: None,
     ignores: Callable[[SimulatedPod], bool] = lambda _: False,
 ) -> Process:
-    """Cordon the nodes and evict their pods all at once. Retry those that are refused, until the deadline if any.
+    """Cordon the nodes and evict all of their pods at once. Retry refused evictions until the `deadline`, if any.
 
-    Pods of DaemonSets, static pods and those that it `ignores` stay. The owners of pods that cannot be evicted are
-    recorded as blocked.
+    DaemonSet pods, static pods and the pods for which `ignores` returns true stay on their nodes. If a pod cannot be
+    evicted, its owner is recorded as blocked.
     """
     timeline = simulation.timeline
     for node in nodes:
@@ -48,7 +48,7 @@ def drain(
         timeline.awaited.update(refusal.pod.owner for refusal in refusals)
         timeline.contested = timeline.contested or _order_matters(simulation, refusals)
         if deadline is not None and not is_overdue:
-            is_overdue = {each.pod: simulation.sleep(deadline.seconds_for(each.pod)) for each in refusals}
+            is_overdue = {refusal.pod: simulation.sleep(deadline.seconds_for(refusal.pod)) for refusal in refusals}
         ended = [refusal for refusal in refusals if is_overdue and is_overdue[refusal.pod]()]
         if not ended and not (yield simulation.next_change()):
             ended = refusals

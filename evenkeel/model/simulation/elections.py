@@ -1,4 +1,4 @@
-"""Replicated systems with an elected leader, which accept no writes between its failure and the next election."""
+"""Recognizes replicated systems with an elected leader. When the leader fails, writes fail until the next election."""
 
 from __future__ import annotations
 
@@ -68,11 +68,16 @@ def find_election(workload: Workload) -> LeaderElection | None:
         return None
     products = _products(workload)
     config = configuration_text(workload) if products else ""
-    product = next((each for each in products if re.search(each.enabled_by, config)), None)
+    product = next((candidate for candidate in products if re.search(candidate.enabled_by, config)), None)
     if product is None:
         return None
     containers = workload.spec.containers or ()
-    empty = (f"{each.name}=" for c in containers for each in c.env or () if not (each.value or each.value_from))
+    empty = (
+        f"{variable.name}="
+        for c in containers
+        for variable in c.env or ()
+        if not (variable.value or variable.value_from)
+    )
     settings = "\n".join([settings_text(workload), *empty])  # an empty list of roles has a meaning
     timeout_s = product.timeout_s(settings)
     members = workload.effective_replicas
@@ -89,9 +94,19 @@ def other_members(workload: Workload) -> list[Workload]:
     listed = set(re.findall(r"(?<![\w-])([a-z0-9-]{1,63})-0\.", configuration_text(workload)))
     if workload.name not in listed or len(listed) < 2:
         return []
-    neighbors = (each for each in workload.snapshot.derive(all_workloads) if each.namespace == workload.namespace)
-    named = (each for each in neighbors if each.kind == "StatefulSet" and each.name in listed - {workload.name})
-    return [each for each in named if each.effective_replicas and set(_products(each)) == set(_products(workload))]
+    neighbors = (
+        neighbor for neighbor in workload.snapshot.derive(all_workloads) if neighbor.namespace == workload.namespace
+    )
+    named = (
+        neighbor
+        for neighbor in neighbors
+        if neighbor.kind == "StatefulSet" and neighbor.name in listed - {workload.name}
+    )
+    return [
+        neighbor
+        for neighbor in named
+        if neighbor.effective_replicas and set(_products(neighbor)) == set(_products(workload))
+    ]
 
 
 def _products(workload: Workload) -> list[ElectionRules]:

@@ -49,7 +49,7 @@ class Endpoints:
             current = pending.pop()
             if not self.is_up(current):
                 return False
-            needed = {each for each, certain in current.needs.items() if certain or not certain_only} - seen
+            needed = {dependency for dependency, certain in current.needs.items() if certain or not certain_only} - seen
             seen |= needed
             pending += needed
         return True

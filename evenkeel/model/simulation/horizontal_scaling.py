@@ -1,7 +1,8 @@
-"""What a HorizontalPodAutoscaler does about overloaded pods.
+"""Simulates how a HorizontalPodAutoscaler reacts to overloaded pods.
 
-It averages over all replicas, and counts those that are lost, Pending or without metrics as idle. The survivors can't
-use more than their limits. So a loss by itself makes it add no pod: only a load above its target does.
+The autoscaler averages CPU usage over all replicas, and counts a replica as idle if it is lost, Pending or has no
+metrics. The surviving pods can't use more CPU than their limits. Losing pods therefore does not make the autoscaler add
+any, unless the load is above its target.
 
 Source: Kubernetes documentation, "Horizontal Pod Autoscaling", section "Algorithm details".
 """
@@ -24,7 +25,7 @@ def react_to_overloads(simulation: Simulation) -> Process:
     seen: set[Backend] = set()
     scaled: set[Owner] = set()
     while (yield lambda: not seen.issuperset(overloaded)):
-        for backend in [each for each in overloaded if each not in seen]:
+        for backend in [candidate for candidate in overloaded if candidate not in seen]:
             seen.add(backend)
             for owner in dict.fromkeys(pod.owner for pod in backend.pods if pod.owner not in scaled):
                 scaled.add(owner)

@@ -42,7 +42,7 @@ class Scaling:
         """Return the number of pods, not rounded, at which this usage of all pods meets the targets."""
         total = sum(millicores.values())
         return max(
-            ((millicores.get(name, 0) if name else total) / each for name, each in self.targets.items()), default=0
+            ((millicores.get(name, 0) if name else total) / target for name, target in self.targets.items()), default=0
         )
 
     def allowed(self, history: Sequence[tuple[float, int]], now_s: float) -> int:

@@ -192,7 +192,7 @@ class Backend:
     @property
     def selects_one_member(self) -> bool:
         """Whether its Services select one pod of a StatefulSet by its name."""
-        return bool(self.services) and all(POD_NAME_LABEL in (each.spec.selector or {}) for each in self.services)
+        return bool(self.services) and all(POD_NAME_LABEL in (service.spec.selector or {}) for service in self.services)
 
     @property
     def required(self) -> int:

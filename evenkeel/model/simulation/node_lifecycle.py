@@ -1,4 +1,4 @@
-"""What the control plane does about nodes that stop responding.
+"""Simulates how the control plane reacts to nodes that stop responding.
 
 Source: Kubernetes documentation, "Nodes", "Taints and Tolerations" and "Node Shutdowns".
 """

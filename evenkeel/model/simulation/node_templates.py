@@ -1,4 +1,6 @@
-"""What new nodes look like: like existing ones, except where the template of a Karpenter NodePool has changed.
+"""Predicts the labels and taints of new nodes.
+
+A new node is like an existing node, except where the template of its Karpenter NodePool has changed.
 
 Source: Karpenter documentation, "NodePools".
 """
@@ -28,23 +30,30 @@ _ADMINISTRATORS_PREFIXES = ("node-role.kubernetes.io/", "node-restriction.kubern
 
 
 def successor(node: NodeInfo, spec: Mapping[str, Any]) -> NodeInfo:
-    """Return the node as the NodePool with this spec would launch it. What a saved snapshot hides stays as it is."""
+    """Return the node that a NodePool with this spec would launch to replace `node`.
+
+    Labels and taints of the NodePool that a saved snapshot has redacted are ignored.
+    """
     stated = unstructured.mapping(spec, "template.metadata.labels").items()
     labels = {key: str(value) for key, value in stated if _is_legible([key, str(value)])}
-    labels |= {each.key: each.values[0] for each in unmet(node, spec) if each.operator == "In" and each.values}
+    labels |= {
+        requirement.key: requirement.values[0]
+        for requirement in unmet(node, spec)
+        if requirement.operator == "In" and requirement.values
+    }
     taints = [
         Taint(**fields)
-        for each in unstructured.mappings(spec, "template.spec.taints")
-        if _is_legible((fields := {key: unstructured.text(each, key) for key in ("key", "value", "effect")}).values())
+        for entry in unstructured.mappings(spec, "template.spec.taints")
+        if _is_legible((fields := {key: unstructured.text(entry, key) for key in ("key", "value", "effect")}).values())
     ]
     return variant_of(node, labels, [taint for taint in taints if taint not in node.taints])
 
 
 def unmet(node: NodeInfo, spec: Mapping[str, Any]) -> Iterator[Requirement]:
     """Yield the NodePool's requirements that a label of the node contradicts."""
-    for each in unstructured.mappings(spec, "template.spec.requirements"):
-        key, operator = unstructured.text(each, "key"), unstructured.text(each, "operator")
-        values = unstructured.texts(each, "values")
+    for entry in unstructured.mappings(spec, "template.spec.requirements"):
+        key, operator = unstructured.text(entry, "key"), unstructured.text(entry, "operator")
+        values = unstructured.texts(entry, "values")
         if key in node.labels and operator in ("In", "NotIn") and _is_legible(values):
             requirement = Requirement(key=key, operator=operator, values=values)
             if not selectors.matches_requirement(requirement, node.labels):
@@ -52,8 +61,11 @@ def unmet(node: NodeInfo, spec: Mapping[str, Any]) -> Iterator[Requirement]:
 
 
 def stated_labels(spec: Mapping[str, Any]) -> Mapping[str, None]:
-    """Return the labels that the NodePool with this spec gives its nodes, without values: `successor` has those."""
-    required = (unstructured.text(each, "key") for each in unstructured.mappings(spec, "template.spec.requirements"))
+    """Return the keys of the labels that a NodePool with this spec gives its nodes. `successor` finds their values."""
+    required = (
+        unstructured.text(requirement, "key")
+        for requirement in unstructured.mappings(spec, "template.spec.requirements")
+    )
     return dict.fromkeys([*unstructured.mapping(spec, "template.metadata.labels"), *required])
 
 

@@ -1,4 +1,8 @@
-"""What an operator creates for a custom resource, for manifests, which have only the resource."""
+"""Provides helpers to describe the operands of a custom resource: the objects that its operator would create.
+
+Manifests contain only the custom resource, so the adapters in `operators` use these helpers to fill in its workloads,
+Services and PodDisruptionBudgets.
+"""
 
 from __future__ import annotations
 

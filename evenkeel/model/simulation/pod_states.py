@@ -1,4 +1,4 @@
-"""The state of each pod in a simulation: its phase, readiness and traffic, and what budgets make of them."""
+"""Tracks the phase, readiness and traffic of each pod in a simulation, and their effect on PodDisruptionBudgets."""
 
 from __future__ import annotations
 
@@ -197,7 +197,7 @@ class PodTracker(EventLoop):
                 move = self.status(pod).move
                 applies = move is not None and move.trigger is Trigger.NODE_FAILED
             elif setback.code is CauseCode.COLD_START_DEADLOCK:
-                peers = sum(self.is_ready(self.latest(each)) for each in pod.owner.pods)
+                peers = sum(self.is_ready(self.latest(peer)) for peer in pod.owner.pods)
                 applies = peers < max([2, *(backend.required for backend in self.status(pod).backends)]) - 1
             if applies:
                 return Obstacle(ObstacleKind.SETBACK, pod, by_chance=not is_certain, setback=setback)

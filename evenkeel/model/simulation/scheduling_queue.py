@@ -1,4 +1,4 @@
-"""The scheduler's queue: the pods to try next, and the unschedulable ones with what would make it try them again.
+"""Models the scheduler's queue: the pods to try next, and the events after which an unschedulable pod is retried.
 
 Source: Kubernetes documentation, "Scheduling Framework", section "QueueingHint".
 """

@@ -1,6 +1,7 @@
-"""The catalogue of products, with one file for each in `products/`. Every command recognizes a product through it.
+"""Loads the catalogue of known products from `products/`, which has one file for each product.
 
-A product that is recognized by its image gets its controls and its election. A name or a port only suggests one.
+Every command recognizes products through this module. When a container's image identifies a product, the product's
+controls and leader election rules apply. A matching name or port is only a hint that the product may be there.
 """
 
 from __future__ import annotations
@@ -38,10 +39,12 @@ def _load(file: Path) -> Product:
 PRODUCTS: Mapping[str, Product] = {
     file.stem: _load(file) for file in sorted(Path(__file__).with_name("products").glob("*.yaml"))
 }
-ELECTIONS: Mapping[str, ElectionRules] = {rules.name: rules for each in PRODUCTS.values() for rules in each.elections}
-PRODUCT_BY_PORT: Mapping[int, Product] = {port: each for each in PRODUCTS.values() for port in each.ports}
-_BY_NAME = {name: each for each in PRODUCTS.values() for name in each.names}
-_BY_PATTERN = {pattern: each for each in PRODUCTS.values() for pattern in each.images}
+ELECTIONS: Mapping[str, ElectionRules] = {
+    rules.name: rules for product in PRODUCTS.values() for rules in product.elections
+}
+PRODUCT_BY_PORT: Mapping[int, Product] = {port: product for product in PRODUCTS.values() for port in product.ports}
+_BY_NAME = {name: product for product in PRODUCTS.values() for name in product.names}
+_BY_PATTERN = {pattern: product for product in PRODUCTS.values() for pattern in product.images}
 
 
 @lru_cache(maxsize=65_536)
@@ -86,8 +89,8 @@ def search_terms() -> Iterator[str]:
         yield from (product.durable_if or "", product.empty_member_rejoins_if, product.probes.starts_alone_if)
         yield from (product.probes.needs_quorum, product.probes.needs_recovery, product.data_dir_setting)
         yield from msgspec.structs.astuple(product.seal) if product.seal else ()
-    for each in TRAITS.values():
-        yield from each.images
+    for trait_patterns in TRAITS.values():
+        yield from trait_patterns.images
     for rules in ELECTIONS.values():
         yield from (rules.name, rules.timeout_setting, rules.enabled_by, rules.other_images)
         yield from (factor.pattern for factor in rules.timeout_factors)

@@ -69,7 +69,7 @@ def _in_probes(workload: Workload) -> Deadlock | None:
     if _is_ordered(workload):
         return Deadlock(f"{problem}, which are created only after it is Ready", _PARALLEL, "spec.podManagementPolicy")
     name = workload.object.spec.service_name
-    peers = next((each for each in workload.services if each.name == name and each.headless), None)
+    peers = next((candidate for candidate in workload.services if candidate.name == name and candidate.headless), None)
     if peers is None or _publishes_unready(peers) or not _names(settings_text(workload), name):
         return None
     remedy = f"Set publishNotReadyAddresses in {peers.reference}, and give clients another Service"
@@ -119,8 +119,10 @@ def _has_way_out(script: str, loop: re.Match[str]) -> bool:
 
 
 def _is_alone(workload: Workload, service: Service) -> bool:
-    others = (each for each in workload.snapshot.derive(all_workloads) if each.namespace == workload.namespace)
-    return not any(each is not workload and service in each.services for each in others)
+    others = (
+        neighbor for neighbor in workload.snapshot.derive(all_workloads) if neighbor.namespace == workload.namespace
+    )
+    return not any(other is not workload and service in other.services for other in others)
 
 
 def may_wait(workload: Workload) -> bool:
@@ -156,20 +158,24 @@ def _waiting_field(workload: Workload, edge: Edge, services: Mapping[str, Servic
 
 def waiting_cycles(workloads: Sequence[Workload], edges: Sequence[Edge]) -> Iterator[tuple[Workload, str, str]]:
     """Yield each workload that waits for a Service that in turn waits for it, with that Service and the field path."""
-    sources = {each.reference: each for each in workloads if may_wait(each)}
-    services = {service.reference: service for each in sources.values() for service in each.services}
+    sources = {workload.reference: workload for workload in workloads if may_wait(workload)}
+    services = {service.reference: service for workload in sources.values() for service in workload.services}
     awaited: dict[str, dict[str, str]] = defaultdict(dict)
     for edge in edges:
         if edge.source in sources and (path := _waiting_field(sources[edge.source], edge, services)):
             awaited[edge.source][edge.target] = path
-    waiting = [each for each in workloads if each.reference in awaited] if len(awaited) > 1 else []
+    waiting = [workload for workload in workloads if workload.reference in awaited] if len(awaited) > 1 else []
     behind: dict[str, list[Workload]] = defaultdict(list)
     for workload in workloads if waiting else ():
         for service in workload.services:
             behind[service.reference].append(workload)
     # A Service with several workloads works as soon as one of them has started.
-    only = {service: each[0].reference for service, each in behind.items() if len(each) == 1}
-    needs = {source: [only[each] for each in targets if each in only] for source, targets in awaited.items()}
+    only = {
+        service: service_workloads[0].reference
+        for service, service_workloads in behind.items()
+        if len(service_workloads) == 1
+    }
+    needs = {source: [only[target] for target in targets if target in only] for source, targets in awaited.items()}
     for workload in waiting:
         for target, path in awaited[workload.reference].items():
             if target in only and _reaches(needs, only[target], workload.reference):

@@ -1,4 +1,4 @@
-"""Whether images can still be pulled, by the answers of their registries and by the status of pods."""
+"""Decides whether images can still be pulled, using the responses of their registries and the status of pods."""
 
 from __future__ import annotations
 
@@ -15,7 +15,10 @@ _NOT_FOUND = re.compile(r"code = NotFound|manifest unknown|manifest for \S+ not 
 
 
 def known_images(snapshot: Snapshot) -> Mapping[str, ImageAnswer]:
-    """Return what is known about each image. A node's failed pull outweighs what the registry has told the user."""
+    """Return whether each image can be pulled, as far as that is known, keyed by the image's reference.
+
+    If a node did not find an image, that overrides the response that the registry gave to the user.
+    """
     answers = dict(snapshot.image_answers or {})
     for pod in snapshot.list_objects(Pod) if snapshot.live and Pod not in snapshot.unreadable else ():
         for status in (*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ())):
@@ -24,7 +27,9 @@ def known_images(snapshot: Snapshot) -> Mapping[str, ImageAnswer]:
                 continue
             if _NOT_FOUND.search(waiting.message):
                 answer = ImageAnswer(Availability.GONE, f"the node of {pod.reference} did not find it")
-                answers |= {each.image: answer for _, each in pod.spec.all_containers if each.name == status.name}
+                answers |= {
+                    container.image: answer for _, container in pod.spec.all_containers if container.name == status.name
+                }
     return answers
 
 
@@ -37,12 +42,13 @@ def image_answers(workload: Workload) -> Iterator[tuple[str, str, ImageAnswer]]:
 
 
 def image_problem(workload: Workload, availability: Availability) -> str:
-    """Return a clause about an image of replacement pods that is gone, or unknown, or else an empty string.
+    """Describe an image of the workload that has the given `availability`, or return an empty string.
 
-    While an update to a missing image is stuck, the pods of the old revision are still replaced with their own.
+    If the workload has Ready pods, only the images of those pods count. While a rollout to a missing image is stuck,
+    the pods of the old revision are still replaced using their old image.
     """
     for _, image, answer in image_answers(workload):
-        running = {each.image for pod in workload.ready_pods for _, each in pod.spec.all_containers}
+        running = {container.image for pod in workload.ready_pods for _, container in pod.spec.all_containers}
         if answer.availability is availability and (not running or image in running):
             return answer.describe(image)
     return ""

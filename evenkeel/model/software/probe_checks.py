@@ -1,4 +1,7 @@
-"""What a probe checks besides its own process, by the patterns in a product's file, and whether it can succeed."""
+"""Works out whether a probe can succeed, and whether it checks more than its own process, such as a quorum.
+
+The patterns that recognize such probes are in each product's file in `products/`.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +32,7 @@ def probe_text(probe: Probe | None, container: Container) -> str:
         return f"GET {probe.http_get.path}"
     if probe is not None and probe.tcp_socket is not None:
         port = probe.tcp_socket.port
-        return f"tcp {next((each.container_port for each in container.ports or () if each.name == port), port)}"
+        return f"tcp {next((entry.container_port for entry in container.ports or () if entry.name == port), port)}"
     return " ".join(probe.exec.command or ()) if probe is not None and probe.exec is not None else ""
 
 
@@ -63,15 +66,16 @@ def needs_peers_to_start(workload: Workload, container: Container, probe: Probe 
 
 
 def stray_probes(workload: Workload) -> Iterator[tuple[str, str]]:
-    """Yield the field path and a description of each probe on whose port nothing may listen.
+    """Yield the field path and a description of each probe that may use a port on which nothing listens.
 
-    A container may listen on an undeclared number. That is in doubt only if its other probes use a declared port, and
-    if no Service, setting or healthy pod supports it. The kubelet ignores a liveness probe of an unknown port name.
+    A container can listen on a port number that it does not declare. Such a probe is therefore reported only if another
+    probe of the container uses a declared port, no Service or setting mentions the number, and no pod is healthy. A
+    liveness probe with an unknown port name is not reported, because the kubelet ignores it.
 
     Raises:
         Unreadable: The Services or pods could not be read.
     """
-    numbers = {port.container_port for _, each in workload.containers for port in each.ports or ()}
+    numbers = {port.container_port for _, container in workload.containers for port in container.ports or ()}
     for path, container in workload.containers:
         declared = {*numbers, *(port.name for port in container.ports or ())}
         probed = probed_ports(container)

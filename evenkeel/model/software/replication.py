@@ -1,7 +1,7 @@
-"""Decides whether a workload may hold state, and whether its pods visibly replicate that state.
+"""Decides whether a workload may hold state, and whether there is evidence that its pods replicate that state.
 
-Patches, remedies and the failure matrix share these answers. A second pod of a data store that does not replicate is a
-second, unrelated data store, so any sign of state counts against another replica.
+Patches, remedies and the failure matrix all use these answers. If a data store does not replicate, a second pod would
+be a separate data store with different data. Any sign of state is therefore a reason not to add a replica.
 """
 
 from __future__ import annotations
@@ -194,13 +194,15 @@ def _state_signs(workload: Workload) -> Iterator[StateSign]:
 
 
 def _is_set_up_as_peers(workload: Workload) -> bool:
-    """Return whether volumes alone are no reason to doubt that a StatefulSet can lose one pod.
+    """Return whether a StatefulSet is set up as a group of peers, so that its volumes don't suggest unreplicated data.
 
-    That takes enough members for a quorum, a headless Service through which they find each other, and a
-    PodDisruptionBudget, with which its owner says that members may be down. Any other sign of a data store still needs
-    evidence of replication.
+    It needs enough members for a quorum, a headless Service through which they find each other, and a
+    PodDisruptionBudget, which shows that the user expects members to be down at times. If there is any other sign of a
+    data store, evidence of replication is still required.
     """
-    if workload.effective_replicas < SMALLEST_QUORUM_GROUP or not any(each.headless for each in workload.services):
+    if workload.effective_replicas < SMALLEST_QUORUM_GROUP or not any(
+        service.headless for service in workload.services
+    ):
         return False
     with suppress(Unreadable):
         budgets = workload.snapshot.list_in_namespace(PodDisruptionBudget, workload.namespace)
@@ -266,7 +268,11 @@ def settings_text(workload: Workload) -> str:
     lines = []
     for _, container in workload.spec.all_containers:
         lines += [image_name(container.image), *(container.command or ()), *(container.args or ())]
-        lines += [f"{each.name}={each.value}" for each in container.env or () if each.value or each.value_from]
+        lines += [
+            f"{variable.name}={variable.value}"
+            for variable in container.env or ()
+            if variable.value or variable.value_from
+        ]
     with suppress(Unreadable):  # what was not read is no evidence
         lines += [f"{key}={text}" for _, key, text in config_map_entries(workload) if text]
     return _COMMENT.sub("", "\n".join(lines))

@@ -1,4 +1,4 @@
-"""Finds why a replacement pod may start and still not serve: it is sealed or empty, or it waits for its peers.
+"""Finds reasons why a replacement pod may start but not serve: it is sealed, has no data, or waits for its peers.
 
 The simulation and the controls share these answers.
 """
@@ -81,8 +81,10 @@ def _sealed(workload: Workload, path: str, container: Container, title: str, rul
         return
     if any(has_trait(image, Trait.UNSEALS) for image in workload.snapshot.derive(images)):
         return
-    neighbors = (each for each in workload.snapshot.derive(all_workloads) if each.namespace == workload.namespace)
-    if any(each.kind != "Job" and re.search(rules.unseal_command, _scripts(each)) for each in neighbors):
+    neighbors = (
+        neighbor for neighbor in workload.snapshot.derive(all_workloads) if neighbor.namespace == workload.namespace
+    )
+    if any(neighbor.kind != "Job" and re.search(rules.unseal_command, _scripts(neighbor)) for neighbor in neighbors):
         return
     is_configured = re.search(rules.configured, settings) is not None
     if not is_configured and "server" not in container.command_words:  # the image starts a development server
@@ -103,5 +105,10 @@ def _sealed(workload: Workload, path: str, container: Container, title: str, rul
 def _scripts(workload: Workload) -> str:
     """Return the workload's settings, with the commands of its lifecycle hooks."""
     lifecycles = (container.lifecycle for _, container in workload.containers if container.lifecycle is not None)
-    hooks = (hook.exec for each in lifecycles for hook in (each.post_start, each.pre_stop) if hook and hook.exec)
+    hooks = (
+        hook.exec
+        for lifecycle in lifecycles
+        for hook in (lifecycle.post_start, lifecycle.pre_stop)
+        if hook and hook.exec
+    )
     return "\n".join([settings_text(workload), *(" ".join(hook.command or ()) for hook in hooks)])

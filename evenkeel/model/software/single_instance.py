@@ -40,7 +40,7 @@ def single_instance_sign(workload: Workload) -> str:
 
 
 def _task_names(workload: Workload) -> Iterator[str]:
-    for name in (workload.name, *(image_name(each.image) for each in (workload.spec.containers or ())[:1])):
+    for name in (workload.name, *(image_name(container.image) for container in (workload.spec.containers or ())[:1])):
         if (task := _TASK_NAME.search(name)) and not _CLIENT_NAME.search(name):
             yield task[2]
 

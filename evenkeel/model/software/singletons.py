@@ -106,7 +106,9 @@ def scaling_evidence(workload: Workload) -> str:
 def runs_stateless_images(workload: Workload) -> bool:
     """Return whether every container runs a proxy or another program that is known to keep no data."""
     containers = workload.spec.containers or ()
-    return bool(containers) and all(has_trait(image_name(each.image), Trait.STATELESS_PROXY) for each in containers)
+    return bool(containers) and all(
+        has_trait(image_name(container.image), Trait.STATELESS_PROXY) for container in containers
+    )
 
 
 def _by_permissions(predicate: Callable[[Workload], bool], workload: Workload) -> bool:

@@ -60,10 +60,12 @@ def lacks_persistence(workload: Workload, container: Container, product: Product
         return False
     if not has_trait(program_name(container), Trait.HAS_ROUTERS):
         return True
-    neighbors = (each for each in workload.snapshot.derive(all_workloads) if each.namespace == workload.namespace)
+    neighbors = (
+        neighbor for neighbor in workload.snapshot.derive(all_workloads) if neighbor.namespace == workload.namespace
+    )
     return not any(  # it may be a router or an arbiter of those that have the data
-        _has_persistent_volume(each) and any(other.image == container.image for _, other in each.containers)
-        for each in neighbors
+        _has_persistent_volume(neighbor) and any(other.image == container.image for _, other in neighbor.containers)
+        for neighbor in neighbors
     )
 
 
@@ -71,7 +73,9 @@ def data_in_empty_dir(workload: Workload, container: Container, product: Product
     """Return the path of the emptyDir that takes the place of the product's persistent volume, or an empty string."""
     empty = {volume.name for _, volume in workload.volumes if volume.empty_dir is not None}
     paths = (mount.mount_path.rstrip("/") for mount in container.volume_mounts or () if mount.name in empty)
-    path = next((each for each in paths if _is_under(each, DATA_PATHS) or _DATA_MOUNT.search(each)), "")
+    path = next(
+        (mount_path for mount_path in paths if _is_under(mount_path, DATA_PATHS) or _DATA_MOUNT.search(mount_path)), ""
+    )
     is_main = container in (workload.spec.containers or ())[:1]
     return path if path and is_main and lacks_persistence(workload, container, product) else ""
 
@@ -83,7 +87,9 @@ def data_beside_volume(workload: Workload, container: Container, product: Produc
     """
     if not product.data_dir_setting or container not in (workload.spec.containers or ())[:1]:
         return ""
-    settings = " ".join([*container.command_words, *(f"{each.name}={each.value}" for each in container.env or ())])
+    settings = " ".join(
+        [*container.command_words, *(f"{variable.name}={variable.value}" for variable in container.env or ())]
+    )
     match = re.search(rf"(?<!\S)(?:{product.data_dir_setting})[= ][\"']?([^\s\"';]*)", settings)
     directory = match[1] if match and re.fullmatch(r"(/[\w.-]+)+/?", match[1]) else ""
     directory = directory.partition(f"/{REDACTED_WORD_PREFIX}")[0]  # a saved snapshot may show only its start
@@ -91,7 +97,9 @@ def data_beside_volume(workload: Workload, container: Container, product: Produc
         return ""
     empty = {volume.name for _, volume in workload.volumes if volume.empty_dir is not None}
     mounts = [mount.mount_path.rstrip("/") for mount in container.volume_mounts or () if mount.name not in empty]
-    is_kept = _is_under(directory, mounts) or any(_is_under(each, [directory.rstrip("/")]) for each in mounts)
+    is_kept = _is_under(directory, mounts) or any(
+        _is_under(mount_path, [directory.rstrip("/")]) for mount_path in mounts
+    )
     return "" if is_kept or re.search(r"\bln\s+-", settings_text(workload)) else directory
 
 

@@ -50,7 +50,10 @@ def single_copy_claims(workload: Workload) -> Iterator[tuple[str, str]]:
 
 
 def _single_copy_classes(snapshot: Snapshot) -> dict[str, str]:
-    reasons = ((each.name, _why_single_copy(snapshot, each)) for each in snapshot.list_objects(StorageClass))
+    reasons = (
+        (storage_class.name, _why_single_copy(snapshot, storage_class))
+        for storage_class in snapshot.list_objects(StorageClass)
+    )
     return {name: reason for name, reason in reasons if reason}
 
 
@@ -61,24 +64,31 @@ def _why_single_copy(snapshot: Snapshot, storage_class: StorageClass) -> str:
     system = _BY_PROVISIONER.get(storage_class.provisioner)
     if system is None:
         return ""
-    name = next((each for each in system.parameters if each in parameters), None)
+    name = next((parameter for parameter in system.parameters if parameter in parameters), None)
     if name is None:
         return f"{storage_class.reference} does not set {system.parameters[0]}" if system.default == 1 else ""
     return f"{storage_class.reference} has {name}: 1" if parameters[name].strip() == "1" else ""
 
 
 def _single_copy_pools(snapshot: Snapshot, parameters: dict[str, str]) -> Iterator[str]:
-    """Source: Rook documentation, "CephBlockPool CRD" and "CephFilesystem CRD"."""
+    """Yield a reason for each Ceph pool of a StorageClass that may keep all copies of the data on one node.
+
+    Source: Rook documentation, "CephBlockPool CRD" and "CephFilesystem CRD".
+    """
     pools: list[tuple[str, Any]] = []
     if "fsName" in parameters:
         for system in snapshot.list_objects(CephFilesystem):
             if system.name == parameters["fsName"]:
                 data = list(unstructured.mappings(system.spec, "dataPools"))
                 used = [system.spec.get("metadataPool"), *(data if len(data) == 1 else ())]
-                pools += [(system.reference, each) for each in used]
+                pools += [(system.reference, pool_spec) for pool_spec in used]
     else:
-        named = (each for each in snapshot.list_objects(CephBlockPool) if each.name == parameters.get("pool"))
-        pools += [(each.reference, each.spec) for each in named]
+        named = (
+            block_pool
+            for block_pool in snapshot.list_objects(CephBlockPool)
+            if block_pool.name == parameters.get("pool")
+        )
+        pools += [(block_pool.reference, block_pool.spec) for block_pool in named]
     for reference, pool in pools:
         if unstructured.get_nested(pool, "replicated.size") == 1:
             yield f"{reference} has replicated.size: 1"

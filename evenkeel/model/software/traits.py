@@ -1,4 +1,7 @@
-"""What is known about any program by the name of its image. The patterns and their tests are in `traits.yaml`."""
+"""Looks up the traits of a program, such as being a stateless proxy, by the name of its image.
+
+The patterns and their test cases are in `traits.yaml`.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +35,7 @@ class Trait(StrEnum):
 TRAITS: Mapping[Trait, ImageSet] = msgspec.convert(
     bounded_yaml.load_file(Path(__file__).with_suffix(".yaml")), dict[Trait, ImageSet]
 )
-_PATTERNS = {trait: re.compile("|".join(each.images)) for trait, each in TRAITS.items()}
+_PATTERNS = {trait: re.compile("|".join(patterns.images)) for trait, patterns in TRAITS.items()}
 
 
 def has_trait(image: str, trait: Trait) -> bool:

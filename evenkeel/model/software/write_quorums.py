@@ -1,4 +1,4 @@
-"""How many members of a data store must run for all writes to succeed, according to its settings.
+"""Computes from a data store's settings how many of its members must run for all writes to succeed.
 
 Each function takes the settings as one text and the number of members.
 """

@@ -29,8 +29,10 @@ class Declaration:
     policy: Source = field(default_factory=Source)
 
     def only(self, names: Collection[str]) -> Declaration:
-        """Return the declaration of those environments, in its own order."""
-        return replace(self, environments={name: each for name, each in self.environments.items() if name in names})
+        """Return a declaration with only the named environments, in their original order."""
+        return replace(
+            self, environments={name: environment for name, environment in self.environments.items() if name in names}
+        )
 
     def names_within(self, paths: Sequence[Path]) -> list[str]:
         """Return the environments that have a source at or below one of the paths."""
@@ -58,9 +60,12 @@ class Declaration:
         return not any(self._problems(source))
 
     def check(self) -> None:
-        """Raise `SourceError` for a source that the repository lacks. A gap instead would let every change pass."""
+        """Raise `SourceError` if a declared source is missing from the repository.
+
+        This is an error and not a gap, because with a gap every change to the environment would pass the audit.
+        """
         for name, environment in self.environments.items():
-            for problem in (each for source in environment.sources for each in self._problems(source)):
+            for problem in (message for source in environment.sources for message in self._problems(source)):
                 place = self.policy.place(f"environments.{name}")
                 raise SourceError(f"{place}: environment {name}: {problem}; if it has moved, change this declaration")
 

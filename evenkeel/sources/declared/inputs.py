@@ -1,4 +1,4 @@
-"""Finds, without rendering, which files a declared environment may read, and which belong to none."""
+"""Finds, without rendering, the files that a declared environment may read, and the files that no environment reads."""
 
 from __future__ import annotations
 
@@ -24,16 +24,17 @@ _TYPE_FIELDS = tuple(re.compile(rb'(^|[{,]\s*)"?%b"?:' % key, re.MULTILINE) for 
 
 
 def possible_inputs(repository: Repository, environment: DeclaredEnvironment) -> set[Path]:
-    """Return the files and directories outside which rendering a normalized environment reads nothing.
+    """Return the files and directories that rendering the environment may read. The environment must be normalized.
 
-    That is the whole repository if only rendering can tell, as for GitOps resources and Helmfiles.
+    The result is the whole repository if the inputs can only be found by rendering, as for GitOps resources and
+    Helmfiles.
     """
     try:
         places = {place for source in environment.sources for place in _places(repository, source)}
     except SourceError:
         return {repository.root}
     outermost = [place for place in places if places.isdisjoint(place.parents)]
-    if repository.root in places or any(_leads_elsewhere(repository, each) for each in entries(outermost)):
+    if repository.root in places or any(_leads_elsewhere(repository, entry) for entry in entries(outermost)):
         return {repository.root}
     return places
 
@@ -81,10 +82,10 @@ def _leads_elsewhere(repository: Repository, path: Path) -> bool:
 
 
 def was_read(file: Path, read: Collection[Path]) -> bool:
-    """Return whether a file is among the `read` files and directories, or is a part of such a chart or overlay."""
+    """Return whether a file is in `read`, or defines or belongs to a chart or overlay whose directory is in `read`."""
     charts = (folder.parent for folder in file.parents if folder.name in ("templates", "crds"))
     is_definition = file.name in (*FILE_NAMES, "Chart.yaml") and file.parent in read
-    return file in read or is_definition or any(each in read and (each / "Chart.yaml").exists() for each in charts)
+    return file in read or is_definition or any(chart in read and (chart / "Chart.yaml").exists() for chart in charts)
 
 
 def outside(repository: Repository, environments: Sequence[Environment]) -> list[str]:

@@ -46,21 +46,25 @@ class Step:
     @property
     def images(self) -> set[str]:
         """The images of its containers, and those that its custom resources name under a key `image`."""
-        return {each["image"] for document in self.documents for each in containers(document.content)}
+        return {container["image"] for document in self.documents for container in containers(document.content)}
 
     @property
     def always_pulled(self) -> set[str]:
-        """Those of its images for which the kubelet asks the registry even if the node has them.
+        """The images that the kubelet requests from the registry even if the node already has them.
 
         Source: Kubernetes documentation, "Images", "Default image pull policy".
         """
-        found = (each for document in self.documents for each in pod_containers(document.content))
-        return {each["image"] for each in found if (each.get("imagePullPolicy") or _default_policy(each)) == "Always"}
+        found = (container for document in self.documents for container in pod_containers(document.content))
+        return {
+            container["image"]
+            for container in found
+            if (container.get("imagePullPolicy") or _default_policy(container)) == "Always"
+        }
 
     @property
     def has_webhook(self) -> bool:
         """Whether it adds an admission webhook, which rejects objects until its pods run."""
-        return any(each.kind.endswith("WebhookConfiguration") for each in self.documents)
+        return any(document.kind.endswith("WebhookConfiguration") for document in self.documents)
 
 
 @dataclass(frozen=True)
@@ -136,22 +140,24 @@ def plan(declaration: Declaration, name: str, in_scope: Callable[[str], bool] = 
     """
     declared = declaration.environments[name]
     sources = declared.sources_on_kind
-    if any(each.dump for each in (*declared.kind.prerequisites, *sources)):
+    if any(source.dump for source in (*declared.kind.prerequisites, *sources)):
         raise SourceError(f"environment {name}: a dump can't be installed; declare manifests under `kind.sources`")
 
     def step(environment: DeclaredEnvironment) -> Step:
         return _step(Declaration(declaration.repository, {name: environment}, declaration.policy), name)
 
-    prerequisites = [step(DeclaredEnvironment(sources=(each,))) for each in declared.kind.prerequisites]
+    prerequisites = [step(DeclaredEnvironment(sources=(source,))) for source in declared.kind.prerequisites]
     destination = "" if declared.kind.sources else declared.destination
     steps = [
-        step(replace(declared, sources=each, destination=destination, kind=OnKind())) for each in _batches(sources)
+        step(replace(declared, sources=batch, destination=destination, kind=OnKind())) for batch in _batches(sources)
     ]
     namespaces = sorted(
-        each for each in _namespaces(steps, prerequisites) if declared.has_namespace(each) and in_scope(each)
+        namespace
+        for namespace in _namespaces(steps, prerequisites)
+        if declared.has_namespace(namespace) and in_scope(namespace)
     )
     if not namespaces:
-        reasons = (f"{gap.name}: {gap.reason}" for each in steps for gap in each.gaps)
+        reasons = (f"{gap.name}: {gap.reason}" for planned_step in steps for gap in planned_step.gaps)
         raise SourceError(f"environment {name} has no workload to test: {next(reasons, 'check its declaration')}")
     return Installation(declaration, prerequisites, steps, namespaces)
 
@@ -168,41 +174,53 @@ def autoscalers(planned: Installation, name: str) -> list[Document]:
 
 
 def undeclared_services(declaration: Declaration, services: Collection[str]) -> list[str]:
-    """Return those of these NAMESPACE/NAME that no environment has. It raises like `plan`."""
+    """Return the `services` (NAMESPACE/NAME) that no environment defines. It raises the same errors as `plan`."""
     left = set(services)
     for name, declared in declaration.environments.items():
         if left and not declared.sources[0].dump:
-            found = (each for each in rendering.documents(declaration, name).documents if each.kind == "Service")
-            left -= {f"{each.namespace or DEFAULT_NAMESPACE}/{each.name}" for each in found}
+            found = (
+                document for document in rendering.documents(declaration, name).documents if document.kind == "Service"
+            )
+            left -= {f"{service.namespace or DEFAULT_NAMESPACE}/{service.name}" for service in found}
     return sorted(left)
 
 
 def _namespaces(steps: Sequence[Step], prerequisites: Sequence[Step]) -> set[str]:
-    """Return those with containers, and those in which an operator may start some for a custom resource."""
-    documents = [document for each in steps for document in each.documents if document.kind not in KINDS_WITHOUT_PODS]
-    custom = {each.namespace for each in documents if "." in each.group and not each.group.endswith(".k8s.io")}
-    custom -= {"", *(each.namespace for step in prerequisites for each in step.documents if each.kind != "Secret")}
-    return custom | {each.namespace or DEFAULT_NAMESPACE for each in documents if any(containers(each.content))}
+    """Return the namespaces with containers, or with a custom resource for which an operator may start pods."""
+    documents = [document for step in steps for document in step.documents if document.kind not in KINDS_WITHOUT_PODS]
+    custom = {
+        document.namespace for document in documents if "." in document.group and not document.group.endswith(".k8s.io")
+    }
+    custom -= {
+        "",
+        *(document.namespace for step in prerequisites for document in step.documents if document.kind != "Secret"),
+    }
+    return custom | {
+        document.namespace or DEFAULT_NAMESPACE for document in documents if any(containers(document.content))
+    }
 
 
 def _batches(sources: Sequence[DeclaredSource]) -> Iterator[tuple[DeclaredSource, ...]]:
-    """Keep the sources between charts together, because their GitOps resources may refer to each other."""
+    """Yield the sources in batches to install: each chart by itself, and consecutive other sources together.
+
+    The other sources stay together because their GitOps resources may refer to each other.
+    """
     for is_chart, group in groupby(sources, key=lambda source: bool(source.chart)):
         batch = tuple(group)
-        yield from [(each,) for each in batch] if is_chart else [batch]
+        yield from [(source,) for source in batch] if is_chart else [batch]
 
 
 def _step(declaration: Declaration, name: str) -> Step:
     declared = declaration.environments[name]
     rendered = rendering.documents(declaration, name)
     label = rendering.describe(declared)
-    own = [each for each in rendered.documents if not _is_for_gitops(each)]
+    own = [document for document in rendered.documents if not _is_for_gitops(document)]
     is_plain_chart = declared.sources[0].chart and not declared.destination and len(own) == len(rendered.documents)
     has_failed = bool(rendered.gaps) and not own  # a chart with only hooks has no documents either
     if is_plain_chart and not has_failed:
         release = declared_release(declaration.repository, declared.sources[0])
         with_hooks = helm.in_namespace(helm.template(declaration.repository, release).documents, release.namespace)
-        with_hooks = [each for each in with_hooks if _is_part_of_installation(each)]
+        with_hooks = [document for document in with_hooks if _is_part_of_installation(document)]
         if own or declared.has_namespace(release.namespace or DEFAULT_NAMESPACE):
             return Step(label, with_hooks, rendered.gaps, release)
     return Step(label, own, rendered.gaps)
@@ -242,5 +260,5 @@ def _with_image(
     if isinstance(value.get("image"), str):
         yield key, value, parent or {}
     for name, child in value.items():
-        for each in [child] if isinstance(child, dict) else mappings(child):
-            yield from _with_image(each, name, value)
+        for nested in [child] if isinstance(child, dict) else mappings(child):
+            yield from _with_image(nested, name, value)

@@ -39,20 +39,21 @@ def render(declaration: Declaration, names: Sequence[str]) -> list[Environment]:
     chosen.check()
     renderer = _Renderer(declaration, chosen)
     with gc_pause.paused():
-        renderer.prepare([source for each in chosen.environments.values() for source in each.sources])
+        renderer.prepare([source for environment in chosen.environments.values() for source in environment.sources])
         return with_siblings([renderer.environment(name) for name in chosen.environments])
 
 
 def render_selected(declaration: Declaration, within: Sequence[str], patterns: Sequence[str]) -> list[Environment]:
-    """Render those of the environments `within` the user's paths that match `--environment`. It raises like `render`.
+    """Render the environments named in `within` that match the `--environment` patterns. Errors are as for `render`.
 
-    A user who asks for an environment wants a verdict on it. So it gates if a pattern selects it, or if the paths
-    select a part of the declaration in which nothing else would.
+    A user who asks for an environment wants a verdict on it. The result therefore gates the audit, whatever the policy
+    says, in two cases: if patterns were given, or if `within` is only a part of the declaration and none of its
+    environments gates.
     """
     declared = declaration.environments
     is_asked_for = bool(patterns) or (len(within) < len(declared) and not any(declared[name].gate for name in within))
     environments = render(declaration, select_names(within, patterns))
-    return [replace(each, gates=each.gates or is_asked_for) for each in environments]
+    return [replace(environment, gates=environment.gates or is_asked_for) for environment in environments]
 
 
 def describe(environment: DeclaredEnvironment) -> str:
@@ -73,14 +74,14 @@ class _Renderer:
     """Renders each source and each cluster once, however many environments share it. Both are keyed by their `repr`."""
 
     def __init__(self, declaration: Declaration, chosen: Declaration) -> None:
-        self._gating = [each for each in chosen.environments.values() if each.gate]
+        self._gating = [environment for environment in chosen.environments.values() if environment.gate]
         self._repository = declaration.repository
         self._environments = declaration.environments
         self._parts: dict[str, Part] = {}
         self._clusters: dict[str, Mapping[str, Part]] = {}
 
     def prepare(self, declared: Sequence[DeclaredSource]) -> None:
-        distinct = {repr(each): each for each in declared if not each.dump}
+        distinct = {repr(source): source for source in declared if not source.dump}
         sources = list(map(self._source, distinct.values()))
         self._parts = dict(zip(distinct, render_sources(self._repository, sources), strict=True))
 
@@ -135,7 +136,7 @@ class _Renderer:
     def _installed(self, sources: tuple[DeclaredSource, ...], skip: Sequence[str]) -> Mapping[str, Part]:
         key = repr((sources, skip))
         if key not in self._clusters:
-            parts = (self._parts[each] for each in dict.fromkeys(map(repr, sources)))
+            parts = (self._parts[source_key] for source_key in dict.fromkeys(map(repr, sources)))
             self._clusters[key] = with_installed([_without_installers(part, skip) for part in parts])
         return self._clusters[key]
 
@@ -146,30 +147,30 @@ class _Renderer:
                 (other, shared)
                 for other in (declared, *self._environments.values())
                 if other.destination == destination
-                and (shared := tuple(each for each in declared.sources if each in other.sources))
+                and (shared := tuple(source for source in declared.sources if source in other.sources))
             ]
             if destination != LOCAL and not any(shared == declared.sources for _, shared in claims):
                 reason = "GitOps resources install into it; declare an environment with this `destination`"
                 yield CoverageGap(name=f"cluster {destination}", reason=reason)
                 continue
-            left = {(each.namespace, each.reference) for each in part.workloads}
+            left = {(workload.namespace, workload.reference) for workload in part.workloads}
             for other, shared in claims:
                 if left and (own := self._installed(shared, declared.skip).get(destination)):
                     left -= {
-                        (each.namespace, each.reference)
-                        for each in own.workloads
-                        if other.has_namespace(each.namespace)
+                        (workload.namespace, workload.reference)
+                        for workload in own.workloads
+                        if other.has_namespace(workload.namespace)
                     }
             reason = "`namespaces` or `destination` leaves it out; declare an environment for it, which need not gate"
             for namespace, reference in sorted(left):
                 yield CoverageGap(name=reference, reason=reason, namespaces=(namespace,))
 
     def _destination_gaps(self, declared: DeclaredEnvironment, clusters: Mapping[str, Part]) -> list[CoverageGap]:
-        """Return a gap for what may not reach the declared `destination`."""
+        """Return the gaps that may hide objects of the declared `destination` cluster."""
         if not declared.destination:
             return []
         remote = clusters.keys() - {LOCAL}
-        is_reported = any(each.sources == declared.sources and not each.destination for each in self._gating)
+        is_reported = any(other.sources == declared.sources and not other.destination for other in self._gating)
         gaps = [] if is_reported else list(clusters[LOCAL].rendered.gaps)
         if declared.destination not in remote:
             reason = (
@@ -185,10 +186,14 @@ def _in_namespace(render_source: Callable[[], Rendered], namespace: str) -> Rend
 
 
 def _within_namespaces(part: Part, declared: DeclaredEnvironment) -> Part:
-    others = {each.namespace for each in part.workloads if not declared.has_namespace(each.namespace)}
+    others = {workload.namespace for workload in part.workloads if not declared.has_namespace(workload.namespace)}
     return part.without_namespaces(others)
 
 
 def _without_installers(part: Part, references: Sequence[str]) -> Part:
-    documents = [each for each in part.rendered.documents if not (is_installer(each) and each.reference in references)]
+    documents = [
+        document
+        for document in part.rendered.documents
+        if not (is_installer(document) and document.reference in references)
+    ]
     return replace(part, rendered=replace(part.rendered, documents=documents))

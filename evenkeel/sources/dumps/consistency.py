@@ -1,4 +1,4 @@
-"""Compares the pods of a dump with its workloads, to find what is missing and what is there too often."""
+"""Compares the pods of a dump with its workloads, to find missing objects and unexpected numbers of pods."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Works out what a dump covers. What it does not cover is unknown, and not absent."""
+"""Works out which kinds and namespaces a dump includes. Objects outside them are treated as unknown, not as absent."""
 
 from __future__ import annotations
 

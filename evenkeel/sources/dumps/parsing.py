@@ -1,4 +1,4 @@
-"""Parses the text of a dump into lists of objects, each with its line. One broken item costs only that item."""
+"""Parses the text of a dump into lists of objects with their line numbers. An invalid item does not affect the rest."""
 
 from __future__ import annotations
 

@@ -139,12 +139,18 @@ def _render_or_advise(repository: Repository, chart: Path, files: Sequence[Path]
 
 
 def _subcharts_elsewhere(repository: Repository, chart: Path) -> list[Path]:
-    """Return the charts outside its directory that a chart gives their values. An example does not own its subject."""
+    """Return the directories of the chart's subcharts that are outside the chart's own directory.
+
+    The result is empty for a chart in a side directory such as `examples`, because an example only demonstrates the
+    chart that it depends on.
+    """
     if not side_directory(Path(repository.label(chart)).parts):
         with suppress(SourceError):
             repository.check_deadline()
-            directories = {each.resolve() for each in subcharts.assemble(repository, chart).directories.values()}
-            return sorted(each for each in directories if not each.is_relative_to(chart))
+            directories = {
+                directory.resolve() for directory in subcharts.assemble(repository, chart).directories.values()
+            }
+            return sorted(directory for directory in directories if not directory.is_relative_to(chart))
     return []
 
 

@@ -57,7 +57,10 @@ def parameter_at(template: Manifest, document: Document, path: FieldPath) -> str
     """Return the name of the parameter that is the whole value of a field in one of the template's objects, or ""."""
     for item in mappings(template, "objects"):
         processed = _process(template | {"objects": [item]}, sandbox.Quota(), {})
-        if any((each["kind"], text(each, "metadata.name")) == (document.kind, document.name) for each in processed):
+        if any(
+            (manifest["kind"], text(manifest, "metadata.name")) == (document.kind, document.name)
+            for manifest in processed
+        ):
             value = str(value_at(item, path))
             match = _TYPED_PARAMETER.fullmatch(value) or _PARAMETER.fullmatch(value)
             return match[1] if match else ""

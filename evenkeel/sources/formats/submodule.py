@@ -1,4 +1,4 @@
-"""Git submodules that are not checked out, as is the default in CI. Each may hold anything, so it is a gap."""
+"""Reports each Git submodule that is not checked out as a gap, because it may hold manifests. This is common in CI."""
 
 from __future__ import annotations
 

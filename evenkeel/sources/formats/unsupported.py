@@ -1,4 +1,4 @@
-"""Tools that generate manifests by running the repository's code, which an audit must not do. Each is a gap."""
+"""Reports a gap for each tool that generates manifests by running the repository's code. An audit must not run it."""
 
 from __future__ import annotations
 

@@ -39,13 +39,16 @@ def install(kustomization: Document, context: Context) -> list[Rendered]:
 
 
 def _without_skipped(rendered: Rendered) -> Rendered:
-    """Turn what Flux does not apply into gaps: the cluster may lack it, or have another version."""
+    """Replace each object that a label or annotation tells Flux not to apply with a gap.
+
+    The cluster may lack such an object, or have another version of it.
+    """
     result = replace(rendered, documents=[], gaps=list(rendered.gaps))
     for document in rendered.documents:
         marks = (
-            each
+            key_and_value
             for field in ("labels", "annotations")
-            for each in mapping(document.content, f"metadata.{field}").items()
+            for key_and_value in mapping(document.content, f"metadata.{field}").items()
         )
         if key := next((key for key, value in marks if _SKIPPING.get(key) == text(value).lower()), None):
             gap = document.gap if document.group.endswith(".toolkit.fluxcd.io") else document.own_gap
@@ -56,9 +59,10 @@ def _without_skipped(rendered: Rendered) -> Rendered:
 
 
 def with_bootstrap_variables(context: Context) -> list[Document]:
-    """Return the context's documents, with its Kustomizations as the bootstrap applies them if a path has a variable.
+    """Return the context's documents, with the bootstrap's variables substituted into the Flux Kustomizations.
 
-    The bootstrap Kustomization applies the directory that holds it, so its variables also reach its neighbours.
+    This is only done if the path of a Kustomization contains a variable. The bootstrap Kustomization applies the
+    directory that holds it, so its variables also apply to the other Kustomizations in that directory.
     """
     bootstrap = context.find("Kustomization", "flux-system", "flux-system")
     paths = (text(document.content, "spec.path") for document in context.documents if document.group == _GROUP)
@@ -68,7 +72,9 @@ def with_bootstrap_variables(context: Context) -> list[Document]:
         (rendered,) = install(bootstrap, context)
     except SourceError:  # It becomes a gap when the bootstrap is followed.
         return list(context.documents)
-    applied = {(each.group, each.reference): each for each in rendered.documents if each.group == _GROUP}
+    applied = {
+        (document.group, document.reference): document for document in rendered.documents if document.group == _GROUP
+    }
     return [applied.get((document.group, document.reference), document) for document in context.documents]
 
 

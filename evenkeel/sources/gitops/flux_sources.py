@@ -89,10 +89,10 @@ def _require_implied_source(reference: Manifest, path: str, context: Context) ->
 def _has_another_source_name(context: Context) -> bool:
     """Return whether a Kustomization takes a path of this repository from a source that is not the bootstrap's."""
     return any(
-        text(each.content, "spec.sourceRef.name") != _BOOTSTRAP_NAME
-        and is_this_repository(context.repository, "", text(each.content, "spec.path"))
-        for each in context.documents
-        if each.kind == "Kustomization"
+        text(document.content, "spec.sourceRef.name") != _BOOTSTRAP_NAME
+        and is_this_repository(context.repository, "", text(document.content, "spec.path"))
+        for document in context.documents
+        if document.kind == "Kustomization"
     )
 
 

@@ -1,4 +1,4 @@
-"""Makes a gap of each resource that installs workloads in a way that is not rendered."""
+"""Reports a gap for each resource that installs workloads in a way that Evenkeel cannot render."""
 
 from __future__ import annotations
 

@@ -81,7 +81,9 @@ def read_outline(repository: Repository, path: Path) -> Outline:
         queue += [(base, directory) for base in _files(repository, directory, _block(text, "bases"))]
         nested = _NESTED.findall(_block(text, "helmfiles"))
         named = _files(repository, directory, " ".join(map(" ".join, nested)))
-        queue += [(each, each.parent) for each in named if _STATE_KEY.search(_read(repository, each))]
+        queue += [
+            (named_file, named_file.parent) for named_file in named if _STATE_KEY.search(_read(repository, named_file))
+        ]
         outline.values.update(_files(repository, directory, text))
         outline.charts.update(_charts(repository, directory, text))
     outline.states = {file for file in outline.states if not _may_hold_objects(repository, file)}
@@ -140,7 +142,13 @@ def _matches(repository: Repository, directory: Path, pattern: str) -> list[Path
         # One segment at a time, so that links neither lead out of the repository nor multiply the paths.
         for segment in path.relative_to(repository.root).parts:
             repository.check_deadline()
-            paths = (each for above in found for each in (above.glob(segment) if "*" in segment else [above / segment]))
-            found = {each.resolve() for each in paths if os.path.exists(each) and repository.contains(each)}
+            paths = (
+                match for above in found for match in (above.glob(segment) if "*" in segment else [above / segment])
+            )
+            found = {
+                candidate.resolve()
+                for candidate in paths
+                if os.path.exists(candidate) and repository.contains(candidate)
+            }
         return sorted(found)
     return []

@@ -1,7 +1,8 @@
 """Renders the releases of one environment of a Helmfile.
 
-helmfile evaluates its templates and values. Most releases are then rendered like those of Flux and Argo CD, so that
-each fails by itself, charts come from the same cache, and objects keep the place of their template.
+The helmfile program evaluates the Helmfile's templates and values. Evenkeel then renders most releases itself, as it
+does for Flux and Argo CD. This way, a failing release does not affect the others, charts come from the same cache, and
+each object can be traced to its template.
 """
 
 from __future__ import annotations
@@ -81,12 +82,17 @@ def render(repository: Repository, path: Path, environment: str, outline: Outlin
 
 
 def _is_applied(repository: Repository, file: Path, releases: Sequence[_Release]) -> bool:
-    """Return whether a file holds values of a release or of its environment. helmfile prints them without a path."""
+    """Return whether a file holds the values of a release or of the Helmfile's environment.
+
+    The contents are compared, because helmfile prints values without the path of their file.
+    """
     layers = [layer for release in releases for layer in mappings(release.fields, "values")]
     keys = {key for release in releases for key in mapping(release.state, "renderedvalues")}
     with suppress(SourceError):
         documents = parse_embedded_yaml(plain.read_text(repository, file))
-        return all(each in layers or keys.issuperset(each) for each in documents if isinstance(each, dict))
+        return all(
+            document in layers or keys.issuperset(document) for document in documents if isinstance(document, dict)
+        )
     return False
 
 
@@ -112,7 +118,9 @@ def _build_separately(helmfile: Helmfile, path: Path, result: Rendered) -> list[
             return []
 
     listed = parse_embedded_yaml(helmfile.run("list", "--skip-charts", "--output=json"))
-    entries = {_selector(each): each for output in listed for each in mappings(output) if each.get("installed")}
+    entries = {
+        _selector(release): release for output in listed for release in mappings(output) if release.get("installed")
+    }
     failures: dict[str, CoverageGap] = {}
     built = in_parallel(build, (entry for entry in entries.values() if entry.get("enabled")))
     result.gaps += [failures[selector] for selector in sorted(failures)]
@@ -140,7 +148,10 @@ def _render_release(helmfile: Helmfile, release: _Release) -> Rendered:
     location = _location(repository, release)
     layers = [_without_remote(layer) for key in ("values", "secrets") for layer in mappings(fields, key)]
     assigned = [*mappings(fields, "set"), *mappings(fields, "setString")]
-    by_name = [{text(each, "name").rpartition(".")[2]: _without_remote(each.get("value"))} for each in assigned]
+    by_name = [
+        {text(assignment, "name").rpartition(".")[2]: _without_remote(assignment.get("value"))}
+        for assignment in assigned
+    ]
     result = Rendered()
     merged: Manifest = reduce(merge, [*layers, *by_name], {})
     reasons = [unresolved.REASON] if unresolved.has_undecidable_values(merged) else []
@@ -148,8 +159,8 @@ def _render_release(helmfile: Helmfile, release: _Release) -> Rendered:
         chart = _locate_chart(helmfile, release)
         result.inputs |= {chart} if chart and repository.contains(chart) else set()
         settings = (fields, release.state, mapping(release.state, "helmDefaults"))
-        is_changed = any(each.get(key) for each in settings for key in _CHANGES_TO_CHART)
-        has_options = any(each.get("file") for each in assigned) or any(
+        is_changed = any(setting.get(key) for setting in settings for key in _CHANGES_TO_CHART)
+        has_options = any(assignment.get("file") for assignment in assigned) or any(
             argument.startswith(("--set", "--values", "-f", "--post-renderer"))
             for argument in texts(release.state, "helmDefaults.args")
         )
@@ -186,7 +197,9 @@ def _locate_chart(helmfile: Helmfile, release: _Release) -> Path | None:
     if "://" in reference or "::" in reference:
         return None
     alias, _, name = reference.partition("/")
-    source = next((each for each in mappings(release.state, "repositories") if text(each, "name") == alias), None)
+    source = next(
+        (candidate for candidate in mappings(release.state, "repositories") if text(candidate, "name") == alias), None
+    )
     if source is not None and not os.path.isdir(release.file.parent / reference):
         url = text(source, "url")
         return charts.locate(
@@ -216,7 +229,7 @@ def _template(helmfile: Helmfile, release: _Release, location: Location, chart: 
 
 def _assignments(fields: Manifest, key: str) -> Iterator[str]:
     for entry in mappings(fields, key):
-        items = [re.sub(r"([,{}])", r"\\\1", _without_remote(each)) for each in texts(entry, "values")]
+        items = [re.sub(r"([,{}])", r"\\\1", _without_remote(item)) for item in texts(entry, "values")]
         value = re.sub(r"([,{}])", r"\\\1", _without_remote(text(entry, "value")))
         if value or items:  # helmfile ignores an empty value
             yield f"{text(entry, 'name')}={value or '{' + ','.join(items) + '}'}"

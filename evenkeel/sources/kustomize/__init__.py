@@ -1,4 +1,11 @@
-"""Builds kustomizations with the real `kustomize`."""
+"""Builds kustomizations with the real `kustomize` program.
+
+The repository is untrusted, so Kustomize never reads it directly. `kustomization` parses the kustomization file, and
+`staging` copies everything that the file refers to into a separate tree, including `remote` resources and rendered
+`helm_charts`. `building` then runs `kustomize build` on that tree, and traces each object back to its source file.
+
+Read `build` in this file first, and then `staging.py`.
+"""
 
 from __future__ import annotations
 

@@ -77,7 +77,7 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
             addresses_by_component[component].append(found)
             if found.setting.config_map:
                 users[component.namespace, found.setting.config_map].add(component)
-    shared = {key: SharedConfigMap(inventory, each) for key, each in users.items() if len(each) > 1}
+    shared = {key: SharedConfigMap(inventory, components) for key, components in users.items() if len(components) > 1}
     for component, component_addresses in addresses_by_component.items():
         for address in component_addresses:
             if config_map := shared.get((component.namespace, address.setting.config_map)):
@@ -91,8 +91,8 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
                 continue
             ingress = inventory.services.ingress_by_host.get(address.mention.host)
             proxies = controllers.of_ingress(ingress) if ingress is not None else None
-            for each in (target, *(proxies.targets if proxies is not None else ())):
-                yield from _edge(component, address, each, labels, config_map)
+            for edge_target in (target, *(proxies.targets if proxies is not None else ())):
+                yield from _edge(component, address, edge_target, labels, config_map)
 
 
 def _is_peer_without_data(inventory: Inventory, member: Component, service: Service) -> bool:
@@ -115,12 +115,15 @@ def _main_image(component: Component) -> str:
 
 
 def _target_labels(inventory: Inventory, found: Sequence[Address]) -> Iterator[Labels]:
-    """Yield for each address the labels of its pod, such as `db-0`, unless it is a Service or one of a list of pods.
+    """Yield, for each address, the label of the single pod that it names, such as `db-0`, or no labels.
 
-    Keys that differ only in a number form one list, and so do all the files of a container.
+    An address gets no labels if it names a whole Service, or if it belongs to a list of several pods. Settings whose
+    keys differ only in a number count as one list, and so do all the files of a container.
     """
     members = [_member(inventory, address) for address in found]
-    list_keys = [(each.service.key, each.container.name, addresses.key_words(each.setting.key)) for each in found]
+    list_keys = [
+        (address.service.key, address.container.name, addresses.key_words(address.setting.key)) for address in found
+    ]
     lists: dict[object, set[str]] = defaultdict(set)
     for key, member in zip(list_keys, members, strict=True):
         if member:
@@ -135,7 +138,11 @@ def _member(inventory: Inventory, address: Address) -> str:
     owner_name, _, ordinal = name.rpartition("-")
     if name == address.service.name or not ordinal.isdigit():
         return ""
-    return name if any(each.object.name in (owner_name, name) for each in inventory.behind(address.service)) else ""
+    return (
+        name
+        if any(component.object.name in (owner_name, name) for component in inventory.behind(address.service))
+        else ""
+    )
 
 
 def _stateful_sets_of_members(inventory: Inventory, found: Sequence[Address]) -> dict[tuple[str, str], str]:
@@ -207,7 +214,9 @@ def _addresses(inventory: Inventory, component: Component, search: TextSearch) -
                     yield gap
                 elif service is not None and (mention.certain or _has_port(service, mention.port)):
                     if ports is None:
-                        ports = connections.port_settings([each for each in settings if isinstance(each, Setting)])
+                        ports = connections.port_settings(
+                            [setting for setting in settings if isinstance(setting, Setting)]
+                        )
                     call = connections.read_call(inventory, component, container, setting, mention, service, ports)
                     yield Address(container, setting, mention, service, call)
 
@@ -245,9 +254,14 @@ def _missing_service(
 
 
 def _has_port(service: Service, port: int) -> bool:
-    """Return whether clients can connect to this port. Those of a headless Service connect to its pods directly."""
+    """Return whether clients can connect to the Service on this port.
+
+    Clients of a headless Service connect directly to its pods, so any port from 80 up is accepted for such a Service.
+    """
     ports = service.spec.ports or ()
-    return any(port in (each.port, each.target) for each in ports) or (service.headless and port >= 80)
+    return any(port in (service_port.port, service_port.target) for service_port in ports) or (
+        service.headless and port >= 80
+    )
 
 
 def _edge(
@@ -264,7 +278,11 @@ def _edge(
         yield Gap(DIRECTORY, f"{component.namespace}/{setting.config_map}")
     # Only the Service's own name and port are quoted, because the text around them may be a credential.
     name = service.name if service.namespace == component.namespace else f"{service.name}.{service.namespace}"
-    port = f":{mention.port}" if any(each.port == mention.port for each in service.spec.ports or ()) else ""
+    port = (
+        f":{mention.port}"
+        if any(service_port.port == mention.port for service_port in service.spec.ports or ())
+        else ""
+    )
     evidence = f"{component.reference}: {setting.field} names {name}{port}"
     if soft_reason:
         # An init container that gets all variables of a ConfigMap probably uses few of them.
@@ -286,7 +304,7 @@ def _soft_reason(component: Component, address: Address) -> str:
         return TELEMETRY
     if not BROWSER_WORDS.isdisjoint(_own_context(address.mention)) and context.isdisjoint(("backend", "upstream")):
         return "a URL for browsers"
-    is_init = any(each is container for each in component.spec.init_containers or ())
+    is_init = any(init_container is container for init_container in component.spec.init_containers or ())
     runs_once = is_init and container.restart_policy != "Always"
     return INIT_CONTAINER if runs_once and not _is_template(component, address) else ""
 

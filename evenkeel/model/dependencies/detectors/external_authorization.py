@@ -37,11 +37,13 @@ def _ingress_edges(inventory: Inventory) -> Iterator[Edge]:
 
 
 def _istio_edges(inventory: Inventory) -> Iterator[Edge]:
-    """Yield the edges to extension providers. A policy may cover only some requests, so they are not hard.
+    """Yield an edge from each workload to the external authorizer that its AuthorizationPolicy names.
+
+    The edges are never hard, because a policy may cover only some requests.
 
     Source: Istio documentation, "External Authorization".
     """
-    policies = [each for each in inventory.snapshot.list_objects(AuthorizationPolicy) if each.typed_spec.provider]
+    policies = [policy for policy in inventory.snapshot.list_objects(AuthorizationPolicy) if policy.typed_spec.provider]
     providers = dict(_extension_providers(inventory)) if policies else {}
     for policy in policies:
         provider = providers.get(text(policy.typed_spec.provider, "name"), {})

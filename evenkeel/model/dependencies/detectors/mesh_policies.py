@@ -41,7 +41,7 @@ def _sidecar_edges(inventory: Inventory) -> Iterator[Edge]:
 
 def _authorization_edges(inventory: Inventory) -> Iterator[Edge]:
     policies = [
-        each for each in inventory.snapshot.list_objects(AuthorizationPolicy) if each.typed_spec.action == "ALLOW"
+        policy for policy in inventory.snapshot.list_objects(AuthorizationPolicy) if policy.typed_spec.action == "ALLOW"
     ]
     by_account: dict[tuple[str, str], list[Component]] = defaultdict(list)
     for component in inventory.components if policies else ():
@@ -60,7 +60,11 @@ def _protected_services(inventory: Inventory, policy: AuthorizationPolicy) -> li
     """Return the Services that a policy names, or else the main Service of each workload that it selects."""
     spec = policy.typed_spec
     if spec.selector is None or not spec.selector.match_labels:
-        targets = [each for each in (spec.target_ref, *(spec.target_refs or ())) if text(each, "kind") == "Service"]
+        targets = [
+            reference
+            for reference in (spec.target_ref, *(spec.target_refs or ()))
+            if text(reference, "kind") == "Service"
+        ]
         return inventory.services.existing((policy.namespace, text(target, "name")) for target in targets)
     selected = inventory.with_labels(policy.namespace, spec.selector.match_labels)
     main_services = [

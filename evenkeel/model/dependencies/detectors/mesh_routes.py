@@ -55,7 +55,9 @@ def _waypoints(inventory: Inventory) -> Iterator[Detection]:
     Source: Istio documentation, "Configure waypoint proxies".
     """
     controllers = Controllers(inventory)
-    namespaces = {each.name: each for each in inventory.snapshot.list_objects(Namespace)}
+    namespaces = {
+        namespace_object.name: namespace_object for namespace_object in inventory.snapshot.list_objects(Namespace)
+    }
     for service in inventory.services.by_key.values():
         labelled = service if WAYPOINT_LABEL in service.labels else namespaces.get(service.namespace)
         if labelled is None or labelled.labels.get(WAYPOINT_LABEL, "none") == "none" or service.headless:

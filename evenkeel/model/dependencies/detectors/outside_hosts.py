@@ -36,16 +36,20 @@ def detect(inventory: Inventory) -> Iterator[OutsideCall]:
         if isinstance(policy, NetworkPolicy) and "Egress" in policy.spec.directions:
             ports = (port for rule in policy.spec.egress or () for port in rule.ports or ())
             port_ranges[policy.namespace] += (
-                range(each.port, (each.end_port or each.port) + 1) for each in ports if isinstance(each.port, int)
+                range(port.port, (port.end_port or port.port) + 1) for port in ports if isinstance(port.port, int)
             )
             blocks = (peer.ip_block for rule in policy.spec.egress or () for peer in rule.to or () if peer.ip_block)
             for cidr in (cidr for block in blocks for cidr in (block.cidr, *(block.except_ or ()))):
                 with suppress(ValueError):
                     networks[policy.namespace][cidr] = ip_network(cidr, strict=False)
-    restricted = [each for each in inventory.components if each.serves and each.namespace in port_ranges]
-    users = Counter((each.namespace, name) for each in restricted for name in _whole_config_maps(each))
-    for each in restricted:
-        yield from dict.fromkeys(_calls(inventory, each, port_ranges[each.namespace], networks[each.namespace], users))
+    restricted = [
+        component for component in inventory.components if component.serves and component.namespace in port_ranges
+    ]
+    users = Counter((component.namespace, name) for component in restricted for name in _whole_config_maps(component))
+    for component in restricted:
+        yield from dict.fromkeys(
+            _calls(inventory, component, port_ranges[component.namespace], networks[component.namespace], users)
+        )
 
 
 def all_calls(inventory: Inventory) -> Iterator[OutsideCall]:
@@ -76,9 +80,11 @@ def _calls(
 ) -> Iterator[OutsideCall]:
     for container in (*(component.spec.containers or ()), *(component.spec.init_containers or ())):
         found = container_settings(inventory.snapshot, component, container)
-        settings = [each for each in found if isinstance(each, Setting) and len(each.text) <= MAX_EXPANDED_LENGTH]
+        settings = [
+            setting for setting in found if isinstance(setting, Setting) and len(setting.text) <= MAX_EXPANDED_LENGTH
+        ]
         ports = port_settings(settings)
-        has_proxy = any(each.key.lower() in ("http_proxy", "https_proxy") and each.text for each in settings)
+        has_proxy = any(setting.key.lower() in ("http_proxy", "https_proxy") and setting.text for setting in settings)
         for setting in settings:
             key, text = setting.key, setting.text.strip().lower()
             if text.startswith("-"):
@@ -135,6 +141,10 @@ def _is_outside(inventory: Inventory, namespace: str, host: str) -> bool:
 
 
 def _as_named(port: int, port_ranges: Sequence[range]) -> int:
-    """Return the first port of the narrowest rule that covers this one, so that only what policies name is saved."""
-    covering = min((each for each in port_ranges if port in each), key=len, default=None)
+    """Return the first port of the narrowest NetworkPolicy port range that contains `port`.
+
+    The result is `OTHER_PORT` if no range contains the port, and 0 if `port` is 0. This way, a saved snapshot only
+    reveals port numbers that the policies already contain.
+    """
+    covering = min((port_range for port_range in port_ranges if port in port_range), key=len, default=None)
     return port and (covering.start if covering else OTHER_PORT)

@@ -1,4 +1,4 @@
-"""Finds the workloads that look each other up in a service registry, so that no setting shows which calls which."""
+"""Finds the workloads that use a service registry. Their settings do not show which services they call."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
     """Yield a gap for each workload that is configured as a client of Dubbo's or Spring Cloud's service discovery."""
     for component in inventory.components:
         if component.serves and any(
-            _configures_registry(each.key, each.text) for each in _settings(inventory, component)
+            _configures_registry(setting.key, setting.text) for setting in _settings(inventory, component)
         ):
             yield Gap(CALLS_THROUGH_REGISTRY, component.reference)
 
@@ -32,7 +32,7 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
 def _settings(inventory: Inventory, component: Component) -> Iterator[Setting]:
     for container in component.spec.containers or ():
         settings = container_settings(inventory.snapshot, component, container)
-        yield from (each for each in settings if isinstance(each, Setting))
+        yield from (setting for setting in settings if isinstance(setting, Setting))
 
 
 @lru_cache(maxsize=16_384)

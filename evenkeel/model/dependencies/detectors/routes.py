@@ -115,12 +115,14 @@ def _gateway_key(name: str, route_namespace: str) -> tuple[str, str]:
 
 def _openshift_routes(inventory: Inventory, controllers: Controllers) -> Iterator[Attachment]:
     for route in inventory.snapshot.list_objects(OpenShiftRoute):
-        names = sorted({each.router_name for each in route.status.ingress or ()}) or ["default"]
+        names = sorted({admission.router_name for admission in route.status.ingress or ()}) or ["default"]
         routers = [
             router for name in names for router in inventory.with_labels(ANY_NAMESPACE, {OPENSHIFT_ROUTER_LABEL: name})
         ]
         targets = (route.spec.to, *(route.spec.alternate_backends or ()))
-        backends = inventory.services.existing((route.namespace, each.name) for each in targets if each.weight != 0)
+        backends = inventory.services.existing(
+            (route.namespace, target.name) for target in targets if target.weight != 0
+        )
         field = f"its router is {', '.join(names)}"
         yield Attachment(route, field, controllers.proxies(routers, identified=True), backends)
 

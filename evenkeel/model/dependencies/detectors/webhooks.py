@@ -1,4 +1,4 @@
-"""Finds the admission webhooks without which a workload's pods can't be created. Running pods don't need them."""
+"""Finds the admission webhooks that must be available to create a workload's pods. Running pods don't need them."""
 
 from __future__ import annotations
 
@@ -40,4 +40,6 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
         dependents = list(islice(intercepted, MAX_WORKLOADS_PER_WEBHOOK + 1))
         if len(dependents) <= MAX_WORKLOADS_PER_WEBHOOK:
             evidence = f"{configuration.reference}: {path} (needed to create its pods)"
-            yield from (Edge(each.reference, service.reference, Strength.SOFT, evidence) for each in dependents)
+            yield from (
+                Edge(dependent.reference, service.reference, Strength.SOFT, evidence) for dependent in dependents
+            )

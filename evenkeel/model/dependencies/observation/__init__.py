@@ -1,6 +1,10 @@
 """Finds dependencies in a cluster's real traffic, without installing anything.
 
-`observe_dependencies` returns them, and `Snapshot.with_observations` adds them to the graph that the simulator uses.
+There are two sources. `istio` and `opentelemetry` read call metrics from Prometheus. `conntrack` samples the connection
+tracking tables of the nodes, and `connections` maps the sampled addresses to workloads and Services.
+`Snapshot.with_observations` stores the result, and `joining` later merges it into the dependency graph.
+
+Read `observe_dependencies` in this file first.
 """
 
 from __future__ import annotations
@@ -47,7 +51,11 @@ def observe_dependencies(
         in_metrics = {edge.source for edge in detections if isinstance(edge, Edge)}
         unobserved = connections.unobserved(inventory, samples) - in_metrics
         detections += connections.detect(inventory, samples)
-    foreign = {each.reference for each in inventory.components if any(namespaces) and each.namespace not in namespaces}
+    foreign = {
+        component.reference
+        for component in inventory.components
+        if any(namespaces) and component.namespace not in namespaces
+    }
     edges: dict[tuple[str, str], Edge] = {}
     for edge in detections:
         if isinstance(edge, Edge):

@@ -119,7 +119,7 @@ class _Addresses:
             return self._service_of(pod, flow.backend_port) or self.owner(pod)
         address = ip_address(flow.destination)
         is_known = flow.destination in self._nodes or flow.destination in self._pods
-        if is_known or flow.backend != flow.destination or any(address in each for each in self._pod_networks):
+        if is_known or flow.backend != flow.destination or any(address in network for network in self._pod_networks):
             return None
         return f"[{address}]:{flow.port}" if address.version == 6 else f"{address}:{flow.port}"
 
@@ -133,12 +133,14 @@ class _Addresses:
             and any(_target_port(entry, pod) == port for entry in service.spec.ports or ())
         ]
         return min(
-            services, key=lambda each: (not each.headless, len(each.spec.selector or ()), each.name), default=None
+            services,
+            key=lambda service: (not service.headless, len(service.spec.selector or ()), service.name),
+            default=None,
         )
 
 
 def _target_port(port: ServicePort, pod: Pod) -> int | None:
     if isinstance(port.target, int):
         return port.target
-    ports = (each for container in pod.spec.containers or () for each in container.ports or ())
-    return next((each.container_port for each in ports if each.name == port.target), None)
+    ports = (container_port for container in pod.spec.containers or () for container_port in container.ports or ())
+    return next((declared.container_port for declared in ports if declared.name == port.target), None)

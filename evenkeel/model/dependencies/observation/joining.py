@@ -1,4 +1,4 @@
-"""Adds observed dependencies to the graph that the objects show."""
+"""Merges the dependencies that were observed in traffic into the graph that was inferred from the objects."""
 
 from __future__ import annotations
 
@@ -59,12 +59,15 @@ def _confirmed(detected: Edge, observed: Edge) -> Edge:
 
 
 def _aliases(inventory: Inventory, reference: str) -> list[str]:
-    """Return the references under which the same pods may be known, because traffic does not show which was meant."""
+    """Return the references of all workloads and Services that stand for the same pods as `reference`.
+
+    Observed traffic does not show which of these names the caller used.
+    """
     if component := inventory.by_reference.get(reference):
         return [reference, *(service.reference for service in inventory.services_of(component))]
     service = inventory.services.by_reference(reference)
     if service is None or not service.spec.selector:
         return [reference]
     neighbours = inventory.snapshot.list_in_namespace(Service, service.namespace)
-    twins = [each.reference for each in neighbours if each.spec.selector == service.spec.selector]
+    twins = [neighbour.reference for neighbour in neighbours if neighbour.spec.selector == service.spec.selector]
     return [*twins, *(component.reference for component in inventory.behind(service))]

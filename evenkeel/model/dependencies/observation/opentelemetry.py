@@ -90,6 +90,6 @@ def _only_namespace(inventory: Inventory, name: str) -> str | Gap:
 
 def _namespaces_by_name(snapshot: Snapshot, inventory: Inventory) -> dict[str, set[str]]:
     namespaces: dict[str, set[str]] = defaultdict(set)
-    for namespace, name in (*inventory.services.by_key, *(each.object.key for each in inventory.components)):
+    for namespace, name in (*inventory.services.by_key, *(component.object.key for component in inventory.components)):
         namespaces[name].add(namespace)
     return namespaces

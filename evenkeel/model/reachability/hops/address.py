@@ -1,4 +1,4 @@
-"""The address in a caller's settings, whose name must resolve and whose port must lead to the pods."""
+"""Checks that the address in a caller's settings has a name that resolves and a port that leads to the pods."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
         if problem is None:
             continue
         what, remedy, certainty = problem
-        has_proxy = any(each.name in MESH_PROXY_NAMES for each in caller.spec.running_containers)
+        has_proxy = any(container.name in MESH_PROXY_NAMES for container in caller.spec.running_containers)
         if has_proxy or may_be_injected_port(snapshot, [caller.namespace], ""):
             what, certainty = f"{what}, but a sidecar may redirect it", Certainty.POSSIBLE
         yield Break(
@@ -66,7 +66,10 @@ def _is_public(address: str) -> bool:
 
 
 def _port_problem(snapshot: Snapshot, request: Request, call: Call) -> _Problem | None:
-    """A cluster IP forwards only the Service's ports. A pod behind a headless one may listen on an undeclared port.
+    """Return the description, remedy and certainty of a problem with the port that is called, or None.
+
+    A cluster IP forwards only the ports of its Service. A headless Service leads directly to pods, which may listen on
+    a port that they do not declare, so a problem with such a port is never certain.
 
     Source: Kubernetes documentation, "Service".
     """
@@ -84,7 +87,9 @@ def _port_problem(snapshot: Snapshot, request: Request, call: Call) -> _Problem 
             certainty,
         )
     containers = (
-        each for spec in snapshot.derive(pod_specs_behind, request.service) for each in spec.running_containers
+        container
+        for spec in snapshot.derive(pod_specs_behind, request.service)
+        for container in spec.running_containers
     )
     declared = {port.container_port for container in containers for port in container.ports or ()}
     if call.port in declared or any(port.target == call.port for port in ports):

@@ -1,4 +1,4 @@
-"""The TLS handshake at an entry point or a pod, judged by cert-manager's Certificates. Secrets are never read."""
+"""Checks the TLS certificates of entry points and pods, using cert-manager's Certificates. Secrets are never read."""
 
 from __future__ import annotations
 
@@ -42,14 +42,17 @@ def check_request(snapshot: Snapshot, request: Request) -> list[Break]:
 def check_workload(snapshot: Snapshot, component: Component) -> list[Break]:
     """Return a break for each expired Certificate whose Secret the pods use.
 
-    It is only likely, because nothing shows whether they present it, or whether their peers verify it.
+    The break is likely but not certain, because the snapshot does not show whether the pods present the certificate, or
+    whether their peers verify it.
     """
     if not snapshot.live or not (expired := snapshot.derive(_expired_by_secret)):
         return []
     containers = component.spec.running_containers
-    used = [each for container in containers for _, _, each in mounted_references(container, component.spec)]
-    used += (each for container in containers for each in env_references(container))
-    secrets = sorted({(component.namespace, each.name) for each in used if each.kind is Secret} & expired.keys())
+    used = [reference for container in containers for _, _, reference in mounted_references(container, component.spec)]
+    used += (reference for container in containers for reference in env_references(container))
+    secrets = sorted(
+        {(component.namespace, reference.name) for reference in used if reference.kind is Secret} & expired.keys()
+    )
     return [
         replace(found, what=f"{found.what}, and {component.reference} uses its Secret", certainty=Certainty.LIKELY)
         for found in (expired[secret] for secret in secrets)
@@ -66,10 +69,11 @@ def _check_expiry(snapshot: Snapshot, target: RouteTarget) -> list[Break]:
 
 
 def check_secret_name(snapshot: Snapshot, target: RouteTarget) -> list[Break]:
-    """Return a break if nothing shows the route's TLS Secret, while nothing uses that of a Certificate for its host.
+    """Return a break if the route seems to name the wrong TLS Secret.
 
-    It is only likely, because someone may have created the Secret by hand. A saved snapshot may have redacted the
-    Certificate's hosts, and then has no such break.
+    This is the case if there is no sign that the named Secret exists, while a Certificate for the route's host is
+    stored in a Secret that nothing uses. The break is likely but not certain, because someone may have created the
+    Secret by hand. No break is found if a saved snapshot has redacted the Certificate's hosts.
     """
     unused = snapshot.derive(_unused_certificates)
     secrets = list(_secrets(snapshot, target)) if unused and target.host else []
@@ -77,10 +81,10 @@ def check_secret_name(snapshot: Snapshot, target: RouteTarget) -> list[Break]:
         return []
     route = target.route
     gateways = [gateway for gateway, _ in _listeners(snapshot, route)] if isinstance(route, Route) else []
-    if any(_ISSUING_ANNOTATIONS & each.annotations.keys() for each in (route, *gateways)):
+    if any(_ISSUING_ANNOTATIONS & resource.annotations.keys() for resource in (route, *gateways)):
         return []  # cert-manager creates a Certificate for the Secret
     namespace, name = secrets[0]
-    for certificate in (each for each in unused if each.namespace == namespace):
+    for certificate in (candidate for candidate in unused if candidate.namespace == namespace):
         hosts = certificate.spec.get("dnsNames")
         if isinstance(hosts, list) and any(host and _covers(str(host), target.host.split(",")) for host in hosts):
             issued = text(certificate.spec, "secretName")
@@ -100,15 +104,15 @@ def check_secret_name(snapshot: Snapshot, target: RouteTarget) -> list[Break]:
 
 
 def check_default_certificate(snapshot: Snapshot, target: RouteTarget) -> list[Break]:
-    """Return a break if an Ingress relies on its controller's default certificate, and that is for other hosts.
+    """Return a break if an Ingress relies on its controller's default certificate, which does not cover its host.
 
-    It is only likely, because a load balancer in front may present a certificate of its own.
+    The break is likely but not certain, because a load balancer in front may present a certificate of its own.
     """
     route, by_secret = target.route, snapshot.derive(_certificates_by_secret)
     if not by_secret or not isinstance(route, Ingress) or {name for _, name in _secrets(snapshot, target)} != {""}:
         return []
     certificates = by_secret.get(default_certificate(snapshot, route) or ("", ""), [])
-    if not certificates or any(_may_be_for(each, [target.host]) for each in certificates):
+    if not certificates or any(_may_be_for(certificate, [target.host]) for certificate in certificates):
         return []
     found = Break(
         subject=route,
@@ -139,22 +143,31 @@ def _unused_certificates(snapshot: Snapshot) -> list[Certificate]:
             routes = (request.route for request in snapshot.derive(routed_requests) if request.route)
             used = {secret for route in routes for secret in _secrets(snapshot, route)}
             for workload in snapshot.derive(all_workloads):
-                used.update((workload.namespace, each.name) for each in references(workload) if each.kind is Secret)
-            return [each for each in certificates if (each.namespace, text(each.spec, "secretName")) not in used]
+                used.update(
+                    (workload.namespace, reference.name)
+                    for reference in references(workload)
+                    if reference.kind is Secret
+                )
+            return [
+                certificate
+                for certificate in certificates
+                if (certificate.namespace, text(certificate.spec, "secretName")) not in used
+            ]
     return []
 
 
 def check_issued_for_host(snapshot: Snapshot, target: RouteTarget) -> list[Break]:
-    """Return a doubt if each TLS Secret of the route is that of a Certificate that is not issued, or for other hosts.
+    """Return possible breaks if every Certificate of the route is either not issued or only valid for other hosts.
 
-    It is no more than that, because the proxy may fall back on a default certificate that fits.
+    Nothing is returned if one of the route's TLS Secrets does not belong to a Certificate. The breaks are only
+    possible, because the proxy may fall back on a default certificate that covers the host.
     """
     by_secret = snapshot.derive(_certificates_by_secret)
     secrets = list(_secrets(snapshot, target)) if by_secret else []
     if any(secret not in by_secret for secret in secrets):
         return []
     doubts = []
-    for certificate in (each for secret in secrets for each in by_secret[secret]):
+    for certificate in (candidate for secret in secrets for candidate in by_secret[secret]):
         status = certificate.status
         if snapshot.live and "notAfter" not in status and text(condition(status, "Ready"), "status") == "False":
             code, what = CauseCode.CERTIFICATE_NOT_RENEWED, _not_ready(certificate)
@@ -168,9 +181,14 @@ def check_issued_for_host(snapshot: Snapshot, target: RouteTarget) -> list[Break
 
 
 def _may_be_for(certificate: Certificate, hosts: Sequence[str]) -> bool:
-    """In a certificate, a wildcard stands for exactly one label. Source: RFC 9525, section 6.3."""
+    """Return whether the Certificate may be valid for one of the hosts. This is assumed if a name is unknown.
+
+    In a certificate, a wildcard stands for exactly one DNS label.
+
+    Source: RFC 9525, section 6.3.
+    """
     names = [name.lower() for name in (*texts(certificate.spec, "dnsNames"), text(certificate.spec, "commonName"))]
-    if not any(names) or any(is_redacted(each) or is_placeholder(each) for each in (*names, *hosts)):
+    if not any(names) or any(is_redacted(name) or is_placeholder(name) for name in (*names, *hosts)):
         return True
     return any(host[:1] in ("", "*") or host in names or f"*.{host.partition('.')[2]}" in names for host in hosts)
 

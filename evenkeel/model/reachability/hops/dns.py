@@ -1,4 +1,4 @@
-"""The lookup of a Service's name, which the NetworkPolicies of the caller and of cluster DNS must allow."""
+"""Checks that the NetworkPolicies of a caller and of cluster DNS allow the caller to look up a Service's name."""
 
 from __future__ import annotations
 
@@ -57,10 +57,10 @@ def check_lookup(snapshot: Snapshot, component: Component, certainty: Certainty)
     if component.spec.dns_policy not in ("", "ClusterFirst") or client.on_host_network:
         return []
     decisions = (policies.decide("Egress", client, *server) for server in snapshot.derive(_name_servers))
-    decision = max(decisions, key=lambda each: each.allowed)
+    decision = max(decisions, key=lambda candidate: candidate.allowed)
     if decision.allowed >= Match.LIKELY:
         return []
-    policy = max(decision.policies, key=lambda each: bool(each.spec.egress))
+    policy = max(decision.policies, key=lambda candidate: bool(candidate.spec.egress))
     what = f"does not let {component.reference} reach cluster DNS on UDP port 53, so it resolves no name"
     doubt = policies.may_allow(client, "Egress")
     if decision.allowed is Match.UNLIKELY:
@@ -87,7 +87,7 @@ def _name_servers(snapshot: Snapshot) -> list[tuple[Peer, Port]]:
     service = inventory.services.by_key.get((NAMESPACE, "kube-dns"))
     servers: list[tuple[Peer, Port]] = [(Peer(NAMESPACE), (53, "UDP"))]
     if known:
-        servers = [(Peer(NAMESPACE, each.pod_labels), (53, "UDP")) for each in known]
+        servers = [(Peer(NAMESPACE, component.pod_labels), (53, "UDP")) for component in known]
         targets = [port.target for port in service.spec.ports or () if port.protocol == "UDP"] if service else []
         servers += [
             (peer, (target, "UDP")) for peer, _ in list(servers) for target in targets if isinstance(target, int)
@@ -95,7 +95,7 @@ def _name_servers(snapshot: Snapshot) -> list[tuple[Peer, Port]]:
     else:
         servers.append((Peer(_OPENSHIFT_NAMESPACE), (5353, "UDP")))
     cluster_ips = list(service.addresses) if service and service.spec.cluster_ip else []
-    pod_ips = [pod.status.pod_ip for each in known for pod in pods_of(snapshot, each) if pod.status.pod_ip]
+    pod_ips = [pod.status.pod_ip for component in known for pod in pods_of(snapshot, component) if pod.status.pod_ip]
     in_block = partial(_match_name_server, cluster_ips, pod_ips)
     return [(peer._replace(in_block=in_block), port) for peer, port in servers]
 

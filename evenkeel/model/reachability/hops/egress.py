@@ -1,4 +1,4 @@
-"""The connection to a host outside the cluster, which the caller's NetworkPolicies must allow."""
+"""Checks that a caller's NetworkPolicies allow its connections to hosts outside the cluster."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def check_outside_call(snapshot: Snapshot, call: OutsideCall) -> list[Break]:
     host = Peer(outside=True, in_block=None if call.within is None else partial(_match_literal, call.within))
     if any(policies.decide("Egress", client, host, (p, "TCP")).allowed >= Match.LIKELY for p in ports):
         return breaks
-    policy = max(isolating, key=lambda each: bool(each.spec.egress))
+    policy = max(isolating, key=lambda candidate: bool(candidate.spec.egress))
     what = f"allows no connection from {call.source} to the address outside the cluster in {call.setting}"
     doubt = policies.may_allow(client, "Egress")
     refusal = Break(

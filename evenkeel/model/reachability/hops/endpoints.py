@@ -1,4 +1,4 @@
-"""The hop from a Service to the pods that its selector matches."""
+"""Checks the step from a Service to the pods that its selector matches."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Pods that a loose selector makes endpoints of a Service, although they do not serve its port."""
+"""Finds pods that become endpoints of a Service because its selector is too broad, but do not serve its port."""
 
 from __future__ import annotations
 
@@ -29,10 +29,10 @@ def check_service(snapshot: Snapshot, service: Service) -> Iterator[Break]:
     workloads = snapshot.derive(workloads_behind, service)
     if len(workloads) < 2 or service.headless or serves_only_metrics(service):
         return
-    running = [each for each in workloads if each.kind not in _BATCH_KINDS and _pod_count(each)]
+    running = [workload for workload in workloads if workload.kind not in _BATCH_KINDS and _pod_count(workload)]
     reported = set()
     for port in client_ports(service):
-        servers = [each for each in running if _serves(each, port)]
+        servers = [workload for workload in running if _serves(workload, port)]
         for workload in workloads:
             if workload in reported or not _is_endpoint(workload, port):
                 continue
@@ -68,11 +68,13 @@ def _pod_count(workload: Workload) -> int:
 
 
 def _declares(workload: Workload, port: ServicePort) -> bool:
-    return any(targets_container_port(port, each) for _, c in workload.containers for each in c.ports or ())
+    return any(targets_container_port(port, declared) for _, c in workload.containers for declared in c.ports or ())
 
 
 def _serves(workload: Workload, port: ServicePort) -> bool:
-    return _declares(workload, port) or any(port.target in probed_ports(each) for _, each in workload.containers)
+    return _declares(workload, port) or any(
+        port.target in probed_ports(container) for _, container in workload.containers
+    )
 
 
 def _is_endpoint(workload: Workload, port: ServicePort) -> bool:
@@ -102,7 +104,7 @@ def _program(workload: Workload) -> list[str]:
     """Return the first container's image and command. Flags are left out, because a canary may differ in them."""
     return [
         word
-        for each in (workload.spec.containers or ())[:1]
-        for word in (image_name(each.image), *(each.command or ()), *(each.args or ()))
+        for container in (workload.spec.containers or ())[:1]
+        for word in (image_name(container.image), *(container.command or ()), *(container.args or ()))
         if not word.startswith("-")
     ]

@@ -1,4 +1,4 @@
-"""The hop from a Gateway's listeners to a route."""
+"""Checks that a route's parent Gateways exist, accept the route and have working listeners."""
 
 from __future__ import annotations
 
@@ -35,7 +35,8 @@ def check_request(snapshot: Snapshot, request: Request) -> list[Break]:
 def check_parents(snapshot: Snapshot, route: Route) -> list[Break]:
     """Return a break for each Gateway that is missing or refuses the route, and for each listener that does not work.
 
-    They are partial while the route has another parent. Manifests often leave the Gateway to someone else.
+    A break is partial if another parent may still serve the route. In manifests, a missing Gateway is usually not a
+    break, because the Gateway is often defined elsewhere.
 
     Source: Gateway API documentation, "Troubleshooting and Status".
     """
@@ -59,10 +60,11 @@ def check_parents(snapshot: Snapshot, route: Route) -> list[Break]:
         else:
             attached += ((gateway, listener) for listener in listeners)
     reported = list(_reported_refusals(route)) if snapshot.live else []
-    is_attached = max(len(refused), sum(not each.partial for each in reported)) < len(parents)
-    limit = min((each.certainty for each in refused), default=Certainty.CERTAIN)
+    is_attached = max(len(refused), sum(not refusal.partial for refusal in reported)) < len(parents)
+    limit = min((refusal.certainty for refusal in refused), default=Certainty.CERTAIN)
     breaks = [
-        replace(each, partial=each.partial or is_attached or each.certainty > limit) for each in (*refused, *reported)
+        replace(refusal, partial=refusal.partial or is_attached or refusal.certainty > limit)
+        for refusal in (*refused, *reported)
     ]
     return breaks + _check_listeners(snapshot, attached, has_unseen_parent or limit < Certainty.CERTAIN)
 
@@ -70,8 +72,8 @@ def check_parents(snapshot: Snapshot, route: Route) -> list[Break]:
 def _check_namesakes(snapshot: Snapshot, route: Route, path: str, parent: ParentReference) -> Break | None:
     """Return a break if manifests lack the parent, but have a Gateway of its name in another namespace."""
     namespace = parent.namespace or route.namespace
-    namesakes = [each for each in snapshot.list_objects(Gateway) if each.name == parent.name]
-    if not namesakes or any(each.unplaced or is_placeholder(namespace + each.namespace) for each in namesakes):
+    namesakes = [gateway for gateway in snapshot.list_objects(Gateway) if gateway.name == parent.name]
+    if not namesakes or any(gateway.unplaced or is_placeholder(namespace + gateway.namespace) for gateway in namesakes):
         return None
     is_described = covers_namespace(snapshot, namespace) if parent.namespace else not route.unplaced
     where = f"namespace {namespace}" if parent.namespace else "its own namespace"
@@ -93,23 +95,30 @@ def _attach(
     Source: Gateway API reference, ParentReference, Listener and AllowedRoutes.
     """
     listeners = gateway.spec.listeners or []
-    names = ", ".join(each.name for each in listeners)
+    names = ", ".join(listener.name for listener in listeners)
     requirements: list[tuple[Callable[[Listener], bool], str, str, object]] = [
         (
-            lambda each: parent.section_name in ("", each.name) or is_placeholder(parent.section_name + each.name),
+            lambda listener: (
+                parent.section_name in ("", listener.name) or is_placeholder(parent.section_name + listener.name)
+            ),
             f"{parent.section_name}; it has {names}",
             f"{path}.sectionName",
             parent.section_name,
         ),
-        (lambda each: parent.port in (None, each.port), f"for it on port {parent.port}", f"{path}.port", parent.port),
-        (lambda each: _allows_kind(each, route), f"for it that takes the kind {route.kind}", path, parent.name),
         (
-            lambda each: _allows_namespace(snapshot, gateway, each, route),
+            lambda listener: parent.port in (None, listener.port),
+            f"for it on port {parent.port}",
+            f"{path}.port",
+            parent.port,
+        ),
+        (lambda listener: _allows_kind(listener, route), f"for it that takes the kind {route.kind}", path, parent.name),
+        (
+            lambda listener: _allows_namespace(snapshot, gateway, listener, route),
             f"for it whose allowedRoutes include the namespace {route.namespace}",
             path,
             parent.name,
         ),
-        (lambda each: _shares_host(each, route), "for it with one of its hostnames", path, parent.name),
+        (lambda listener: _shares_host(listener, route), "for it with one of its hostnames", path, parent.name),
     ]
     for is_met, wanted, field, value in requirements:
         if remaining := list(filter(is_met, listeners)):
@@ -120,7 +129,7 @@ def _attach(
 
 
 def _allows_kind(listener: Listener, route: Route) -> bool:
-    named = [each.kind for each in listener.allowed_routes.kinds or ()]
+    named = [allowed.kind for allowed in listener.allowed_routes.kinds or ()]
     by_protocol = _KINDS_BY_PROTOCOL.get(listener.protocol, (route.kind,))  # implementations may add protocols
     return route.kind in (named or by_protocol)
 
@@ -177,22 +186,34 @@ def _check_listeners(
 
 
 def _check_listener(snapshot: Snapshot, gateway: Gateway, listener: Listener) -> Break | None:
-    """Return the most certain reason why a listener does not work. Its controller has the last word on its spec."""
-    status = next((each for each in gateway.status.listeners or () if each.name == listener.name), Status())
+    """Return the most certain reason why a listener does not work, or None.
+
+    If the controller reports the listener as Programmed, the listener's spec is not checked.
+    """
+    status = next(
+        (
+            listener_status
+            for listener_status in gateway.status.listeners or ()
+            if listener_status.name == listener.name
+        ),
+        Status(),
+    )
     found = [_check_status(gateway, listener, status)] if snapshot.live else []
     if not (snapshot.live and status.condition_is_true("Programmed")):
         found += (_check_conflicts(gateway, listener), _check_certificate_grants(snapshot, gateway, listener))
-    return max(filter(None, found), key=lambda each: each.certainty, default=None)
+    return max(filter(None, found), key=lambda problem: problem.certainty, default=None)
 
 
 def _check_conflicts(gateway: Gateway, listener: Listener) -> Break | None:
-    """No listener wins a conflict, and the API server rejects a whole Gateway that has the same listener twice.
+    """Return a break if listeners that share a port conflict in a way that disables this listener, or None.
 
-    HTTPS and TLS can share a port by their hostnames. Some implementations let one of HTTP and HTTPS have it.
+    A conflict disables both listeners. If a Gateway has the same port, protocol and hostname twice, the API server
+    rejects the whole Gateway. HTTPS and TLS listeners can share a port if their hostnames differ. If HTTP and HTTPS
+    share a port, some implementations keep one of them, so that break is not certain.
 
     Source: Gateway API reference, GatewaySpec, "Distinct Listeners".
     """
-    listeners = [each for each in gateway.spec.listeners or () if each.port]
+    listeners = [candidate for candidate in gateway.spec.listeners or () if candidate.port]
     conflicts = []
     for first, second in combinations(listeners, 2):
         if first.port != second.port:
@@ -207,7 +228,7 @@ def _check_conflicts(gateway: Gateway, listener: Listener) -> Break | None:
             conflicts.append((certainty, first, second, f"with {first.protocol} and {second.protocol}"))
     if not conflicts:
         return None
-    certainty, first, second, how = max(conflicts, key=lambda each: each[0])
+    certainty, first, second, how = max(conflicts, key=lambda conflict: conflict[0])
     return replace(
         _closed(gateway, listener, f"listeners {first.name} and {second.name} share port {first.port}, {how}"),
         remedy="Give one of the listeners another port, or remove it",
@@ -218,19 +239,21 @@ def _check_conflicts(gateway: Gateway, listener: Listener) -> Break | None:
 
 
 def _check_certificate_grants(snapshot: Snapshot, gateway: Gateway, listener: Listener) -> Break | None:
-    """It is certain only if the listener has no other certificate, and the grant would be in the input.
+    """Return a break if the listener uses a Secret in another namespace without a ReferenceGrant, or None.
+
+    The break is certain only if the listener has no other certificate and the input covers the Secret's namespace.
 
     Source: Gateway API reference, ListenerTLSConfig.
     """
     tls = listener.tls
     references = (tls.certificate_refs or ()) if tls is not None and tls.mode != "Passthrough" else ()
     refused = [
-        each
-        for each in references
-        if each.namespace
-        and each.kind in ("", "Secret")
-        and not is_placeholder(each.namespace + each.name + gateway.namespace)
-        and not may_refer_to(snapshot, gateway, "Secret", (each.namespace, each.name))
+        reference
+        for reference in references
+        if reference.namespace
+        and reference.kind in ("", "Secret")
+        and not is_placeholder(reference.namespace + reference.name + gateway.namespace)
+        and not may_refer_to(snapshot, gateway, "Secret", (reference.namespace, reference.name))
     ]
     if not refused:
         return None
@@ -250,19 +273,22 @@ def _check_certificate_grants(snapshot: Snapshot, gateway: Gateway, listener: Li
 
 
 def _check_status(gateway: Gateway, listener: Listener, status: Status) -> Break | None:
-    """Only a listener that is invalid and not programmed is certainly closed. Others may serve an older configuration.
+    """Return a break if the status of the listener or of its Gateway has a false condition, or None.
+
+    The break is certain only if the listener is both invalid and not programmed. Otherwise, the listener may still
+    serve an older configuration.
 
     Source: Gateway API reference, GatewayConditionType and ListenerConditionType.
     """
     own = _false_conditions(status, "Accepted", "ResolvedRefs", "Programmed")
-    own = [each for each in own if each.reason != "InvalidRouteKinds"]  # it still serves the other kinds
+    own = [condition for condition in own if condition.reason != "InvalidRouteKinds"]  # it still serves the other kinds
     conditions = own or _false_conditions(gateway.status, "Accepted", "Programmed")
     if not conditions:
         return None
     certainty = Certainty.LIKELY
-    if len(own) > 1 and any(each.type == "Programmed" for each in own):
+    if len(own) > 1 and any(condition.type == "Programmed" for condition in own):
         certainty = Certainty.CERTAIN
-    elif all(each.type == "ResolvedRefs" or each.reason == "AddressNotAssigned" for each in conditions):
+    elif all(condition.type == "ResolvedRefs" or condition.reason == "AddressNotAssigned" for condition in conditions):
         certainty = Certainty.POSSIBLE  # it may have another certificate, or be reached through a node port
     part = f"listener {listener.name} has" if own else "has"
     return replace(
@@ -275,7 +301,9 @@ def _check_status(gateway: Gateway, listener: Listener, status: Status) -> Break
 
 
 def _false_conditions(status: Status, *types: str) -> list[Condition]:
-    return [each for each in status.conditions or () if each.type in types and each.status == "False"]
+    return [
+        condition for condition in status.conditions or () if condition.type in types and condition.status == "False"
+    ]
 
 
 def _describe(condition: Condition) -> str:

@@ -1,4 +1,4 @@
-"""The connection from an ingress controller to its backend: the protocol that it speaks, and what it connects to."""
+"""Checks how an ingress controller connects to a backend: the protocol that it uses, and the target that it calls."""
 
 from __future__ import annotations
 
@@ -54,7 +54,10 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
 
 
 def _check_protocol(snapshot: Snapshot, target: RouteTarget, service: Service, port: ServicePort) -> Iterator[Break]:
-    """Source: the annotation `backend-protocol` in the documentation of both controllers."""
+    """Yield a break if the controller uses a different protocol than the backend's probes or `appProtocol` show.
+
+    Source: the annotation `backend-protocol` in the documentation of both controllers.
+    """
     route, controller = target.route, controller_of(snapshot, target)
     prefix = ANNOTATION_PREFIXES[controller.product]
     key = f"{prefix}backend-protocol"
@@ -65,12 +68,12 @@ def _check_protocol(snapshot: Snapshot, target: RouteTarget, service: Service, p
         spoken, limit = "HTTPS", Certainty.POSSIBLE  # only if a flag of the controller enables it
     elif spoken == "HTTP" and annotations.get(f"{prefix}backend-protocol-version") == "GRPC":
         spoken = "GRPC"
-    servers = (each for each in snapshot.derive(inventory_of).behind(service) if each.serves)
-    served = {p for each in servers for c in each.spec.running_containers for p in _probed_protocols(c, port)}
+    servers = (component for component in snapshot.derive(inventory_of).behind(service) if component.serves)
+    served = {p for server in servers for c in server.spec.running_containers for p in _probed_protocols(c, port)}
     evidence = "the probes of its pods use"
     if not served and (port.app_protocol or "").upper() == "HTTPS":
         served, evidence, limit = {"HTTPS"}, "its appProtocol is", Certainty.POSSIBLE
-    if served and all((spoken, each) in _CONTRADICTIONS for each in served):
+    if served and all((spoken, protocol) in _CONTRADICTIONS for protocol in served):
         name = "/".join(service.key)
         yield Break(
             subject=route,
@@ -79,7 +82,7 @@ def _check_protocol(snapshot: Snapshot, target: RouteTarget, service: Service, p
             what=f"sends {spoken} to port {port.port} of Service {name}, but {evidence} {min(served)}",
             summary=f"{route.reference} uses the wrong protocol",
             remedy=f"Set the annotation {key} to the protocol of that port",
-            certainty=min(limit, *(_CONTRADICTIONS[spoken, each] for each in served)),
+            certainty=min(limit, *(_CONTRADICTIONS[spoken, protocol] for protocol in served)),
             path=f"metadata.annotations[{key}]",
             value=spoken,
             target=f"{service.name} {port.port}",
@@ -88,8 +91,14 @@ def _check_protocol(snapshot: Snapshot, target: RouteTarget, service: Service, p
 
 def _probed_protocols(container: Container, port: ServicePort) -> Iterator[str]:
     """Yield the protocols with which the kubelet probes the port's target. Its gRPC probes use no TLS."""
-    declared = [each for each in container.ports or () if targets_container_port(port, each)]
-    aliases = {port.target, *(each.container_port for each in declared), *(each.name for each in declared)}
+    declared = [
+        container_port for container_port in container.ports or () if targets_container_port(port, container_port)
+    ]
+    aliases = {
+        port.target,
+        *(declared_port.container_port for declared_port in declared),
+        *(declared_port.name for declared_port in declared),
+    }
     for probe in filter(None, (container.readiness_probe, container.liveness_probe, container.startup_probe)):
         if probe.grpc and probe.grpc.port in aliases:
             yield "GRPC"
@@ -131,7 +140,11 @@ def _check_target_type(snapshot: Snapshot, target: RouteTarget, service: Service
 
 
 def _bound_by_ip(snapshot: Snapshot) -> set[tuple[str, str]]:
-    """In a cluster, the controller's TargetGroupBindings show the type that it has chosen."""
+    """Return the namespace and name of each Service that has a TargetGroupBinding with the target type `ip`.
+
+    In a cluster, these bindings show the target type that the AWS Load Balancer Controller has chosen. For manifests,
+    the result is empty.
+    """
     bindings = snapshot.derive(inventory_of).snapshot.list_objects(TargetGroupBinding) if snapshot.live else ()
-    by_ip = (each for each in bindings if text(each.spec, "targetType") == "ip")
-    return {(each.namespace, text(each.spec, "serviceRef.name")) for each in by_ip}
+    by_ip = (binding for binding in bindings if text(binding.spec, "targetType") == "ip")
+    return {(binding.namespace, text(binding.spec, "serviceRef.name")) for binding in by_ip}

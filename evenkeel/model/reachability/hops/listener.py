@@ -1,4 +1,4 @@
-"""The address on which a container listens, as far as its arguments, variables and probes show it."""
+"""Checks the address on which a container listens, as far as its arguments, variables and probes show it."""
 
 from __future__ import annotations
 
@@ -23,13 +23,16 @@ _LOOPBACK = re.compile(r"(?:\w+://)?(?:127\.0\.0\.1|localhost|\[?::1\]?)(?::(\d{
 
 
 def check_service(snapshot: Snapshot, service: Service) -> Iterator[Break]:
-    """Yield a possible break for each port whose pods seem to listen elsewhere. A flag's meaning is a guess.
+    """Yield a break for each Service port whose pods seem to listen on another address or port.
 
-    Pods with several containers or an injected sidecar are skipped, because a proxy may be in front.
+    The break is only possible, because the meaning of a flag is guessed. Pods with several containers or an injected
+    sidecar are skipped, because a proxy may receive their requests.
     """
-    workloads = [each for each in snapshot.derive(workloads_behind, service) if each.kind not in ("Job", "CronJob")]
+    workloads = [
+        workload for workload in snapshot.derive(workloads_behind, service) if workload.kind not in ("Job", "CronJob")
+    ]
     for index, port in enumerate(service.spec.ports or ()) if workloads and not service.headless else ():
-        problems = [_problem(each, port) for each in workloads]
+        problems = [_problem(workload, port) for workload in workloads]
         if all(problems) and not may_be_injected_port(snapshot, [service.namespace], ""):
             yield Break(
                 subject=service,
@@ -48,27 +51,32 @@ def _problem(workload: Workload, port: ServicePort) -> str:
     if len(workload.containers) != 1 or is_metrics_port_name(port.name):
         return ""
     container = workload.containers[0][1]
-    declared = [each for each in container.ports or () if targets_container_port(port, each)]
+    declared = [
+        container_port for container_port in container.ports or () if targets_container_port(port, container_port)
+    ]
     target = str(declared[0].container_port if declared else port.target)
     text = _settings(container)
     addresses = _ADDRESS.findall(text)
-    loopback = [found for each in addresses if (found := _LOOPBACK.fullmatch(each))]
-    numbers = {*_PORT.findall(text), *(each.rpartition(":")[2] for each in addresses if re.search(r":\d+$", each))}
-    is_target = any(each[1] == target if each[1] else not numbers or target in numbers for each in loopback)
+    loopback = [found for address in addresses if (found := _LOOPBACK.fullmatch(address))]
+    numbers = {
+        *_PORT.findall(text),
+        *(address.rpartition(":")[2] for address in addresses if re.search(r":\d+$", address)),
+    }
+    is_target = any(match[1] == target if match[1] else not numbers or target in numbers for match in loopback)
     if is_target and len(loopback) == len(addresses):
         return f"container {container.name} may listen only on the loopback address"
     if not numbers or not target.isdigit():
         return ""
-    names = {each.name: each.container_port for each in container.ports or ()}
-    probed = {str(names.get(str(each), each)) for each in probed_ports(container)}
+    names = {declared_port.name: declared_port.container_port for declared_port in container.ports or ()}
+    probed = {str(names.get(str(probed_port), probed_port)) for probed_port in probed_ports(container)}
     if target in probed or probed.isdisjoint(numbers) or (declared and len(names) > 1):
         return ""
     files = (content for _, _, content in config_map_entries(workload))
-    if any(re.search(rf"(?<!\d){target}(?!\d)", each) for each in (text, *files)):
+    if any(re.search(rf"(?<!\d){target}(?!\d)", content) for content in (text, *files)):
         return ""
     return f"the settings and probes of container {container.name} show only port {min(probed & numbers)}"
 
 
 def _settings(container: Container) -> str:
-    variables = (f"{each.name}={each.value}" for each in container.env or ())
+    variables = (f"{variable.name}={variable.value}" for variable in container.env or ())
     return re.sub("[\"']", "", " ".join([*(container.command or ()), *(container.args or ()), *variables]))

@@ -1,4 +1,4 @@
-"""The connection from a route's proxy to pods for which Istio accepts only mutual TLS."""
+"""Checks whether a route's proxy can connect to pods for which Istio accepts only mutual TLS."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _AMBIENT_LABEL = "istio.io/dataplane-mode"
 
 
 def check_request(snapshot: Snapshot, request: Request) -> list[Break]:
-    """Return a doubt for each port that is STRICT, unless the route's proxy is shown to be in the mesh.
+    """Return a possible break for each port in STRICT mode, unless the route's proxy is known to be in the mesh.
 
     Source: Istio documentation, "PeerAuthentication".
     """
@@ -32,13 +32,15 @@ def check_request(snapshot: Snapshot, request: Request) -> list[Break]:
     known = inventory.snapshot
     if request.route is None or not known.list_objects(PeerAuthentication):
         return []
-    if _is_served_by_istio(known, request.route.route) or any(_is_in_mesh(known, each) for each in request.clients):
+    if _is_served_by_istio(known, request.route.route) or any(_is_in_mesh(known, client) for client in request.clients):
         return []
     servers = [
-        each
-        for each in inventory.behind(request.service)
+        component
+        for component in inventory.behind(request.service)
         # Istio's own gateways accept plain connections.
-        if each.serves and _is_in_mesh(known, each) and any(c.name != _PROXY for c in each.spec.containers or ())
+        if component.serves
+        and _is_in_mesh(known, component)
+        and any(c.name != _PROXY for c in component.spec.containers or ())
     ]
     return [
         Break(
@@ -63,7 +65,9 @@ def is_tunnelled(snapshot: Snapshot, request: Request, client: Component | None,
     Source: Istio documentation, "Ambient and Kubernetes NetworkPolicy".
     """
     known = snapshot.derive(inventory_of).snapshot
-    if server is None or not any(each is not None and is_ambient(known, each) for each in (client, server)):
+    if server is None or not any(
+        component is not None and is_ambient(known, component) for component in (client, server)
+    ):
         return False
     by_istio = request.route is not None and _is_served_by_istio(known, request.route.route)
     return _is_in_mesh(known, server) and (by_istio or (client is not None and _is_in_mesh(known, client)))
@@ -103,10 +107,19 @@ def _is_in_mesh(snapshot: Snapshot, component: Component) -> bool:
 
 
 def _strict_policy(inventory: Inventory, server: Component, port: ServicePort) -> PeerAuthentication | None:
-    """The narrowest setting that is not UNSET decides: that of the port, the workload, the namespace or the mesh."""
+    """Return the PeerAuthentication that requires mutual TLS on the server's port, or None.
+
+    The most specific setting that is not UNSET decides, in this order: port, workload, namespace and mesh.
+    """
     policies = inventory.snapshot.list_objects(PeerAuthentication)
-    roots = {each.namespace for each in inventory.with_labels(ANY_NAMESPACE, {"app": "istiod"})} or {"istio-system"}
-    declared = (each.container_port for each in Peer.of(server).ports if targets_container_port(port, each))
+    roots = {component.namespace for component in inventory.with_labels(ANY_NAMESPACE, {"app": "istiod"})} or {
+        "istio-system"
+    }
+    declared = (
+        declared_port.container_port
+        for declared_port in Peer.of(server).ports
+        if targets_container_port(port, declared_port)
+    )
     number = str(next(declared, port.target))
     settings: list[tuple[int, str, PeerAuthentication]] = []
     for policy in policies:
@@ -118,5 +131,7 @@ def _strict_policy(inventory: Inventory, server: Component, port: ServicePort) -
             settings += [
                 (0, tls.mode, policy) for key, tls in (spec.port_level_mtls or {}).items() if str(key) == number
             ]
-    deciding = min((each for each in settings if each[1] != "UNSET"), key=lambda each: each[0], default=None)
+    deciding = min(
+        (setting for setting in settings if setting[1] != "UNSET"), key=lambda setting: setting[0], default=None
+    )
     return deciding[2] if deciding is not None and deciding[1] == "STRICT" else None

@@ -1,4 +1,4 @@
-"""The connection from a client's pod to the Service's pods, which the NetworkPolicies of both must allow."""
+"""Checks that the NetworkPolicies on both sides allow a client's pod to connect to the pods of a Service."""
 
 from __future__ import annotations
 
@@ -40,7 +40,9 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
     policies = snapshot.derive(Policies)
     if not policies.exist:
         return
-    servers = [Peer.of(each) for each in snapshot.derive(inventory_of).behind(request.service) if each.serves]
+    servers = [
+        Peer.of(component) for component in snapshot.derive(inventory_of).behind(request.service) if component.serves
+    ]
     if not servers or not request.ports or (request.origin is Origin.ANYWHERE and request.service.headless):
         return
     anyone = _best_connection(snapshot, request._replace(route=None), [Peer(anyone=True)], servers)
@@ -61,16 +63,21 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
 def _clients(request: Request) -> list[Peer]:
     if request.origin is Origin.PROXY and not request.clients:
         return [Peer(unseen_controller=True)]
-    return [Peer.of(each) for each in request.clients] or [Peer(outside=True)]
+    return [Peer.of(client) for client in request.clients] or [Peer(outside=True)]
 
 
 def _closed_tunnel(snapshot: Snapshot, request: Request, servers: Sequence[Peer]) -> Iterator[Break]:
-    """Yield a doubt if a Service in ambient mode admits no client of the mesh, and has none from outside."""
+    """Yield a possible break if NetworkPolicies block the tunnel port of a Service in Istio's ambient mode.
+
+    No client in the mesh can then connect. Nothing is yielded if the Service gets requests from outside the cluster.
+    """
     known, policies = snapshot.derive(inventory_of).snapshot, snapshot.derive(Policies)
-    if not all(each.component is not None and is_ambient(known, each.component) for each in servers):
+    if not all(server.component is not None and is_ambient(known, server.component) for server in servers):
         return
     decisions = [policies.decide("Ingress", Peer(anyone=True), server, _TUNNEL) for server in servers]
-    if any(each.allowed is not Match.NO for each in decisions) or all(p.protocol != "TCP" for p in request.ports):
+    if any(decision.allowed is not Match.NO for decision in decisions) or all(
+        p.protocol != "TCP" for p in request.ports
+    ):
         return
     if not is_exposed(request.service) and all(
         r.service is not request.service for r in snapshot.derive(routed_requests)
@@ -99,7 +106,10 @@ def _best_connection(
 def _refusal(policies: Policies, request: Request, side: _Side) -> Break:
     # A policy with rules was meant to allow something, and so is more likely at fault than a default denial.
     is_ingress = side.direction == "Ingress"
-    policy = max(side.decision.policies, key=lambda each: bool(each.spec.ingress if is_ingress else each.spec.egress))
+    policy = max(
+        side.decision.policies,
+        key=lambda candidate: bool(candidate.spec.ingress if is_ingress else candidate.spec.egress),
+    )
     service = request.service.reference
     ports = " or ".join(dict.fromkeys(str(port.target) for port in request.ports))
     if side.port == _TUNNEL:

@@ -1,4 +1,4 @@
-"""The hop from a caller's node to an endpoint, if the Service keeps requests on that node."""
+"""Checks that a caller's node has an endpoint of the Service, if the Service keeps requests on that node."""
 
 from __future__ import annotations
 
@@ -42,10 +42,12 @@ def check_request(snapshot: Snapshot, request: Request) -> list[Break]:
 
 
 def _check_manifests(snapshot: Snapshot, request: Request) -> list[Break]:
-    """Return a doubt unless a DaemonSet selects all nodes that the caller may run on."""
+    """Return a possible break unless a DaemonSet behind the Service covers all nodes that the caller may run on."""
     caller = request.clients[0]
     servers = snapshot.derive(inventory_of).behind(request.service)
-    if not servers or any(each.object.kind == "DaemonSet" and _covers(each.spec, caller.spec) for each in servers):
+    if not servers or any(
+        server.object.kind == "DaemonSet" and _covers(server.spec, caller.spec) for server in servers
+    ):
         return []
     return [
         Break(
@@ -61,5 +63,5 @@ def _check_manifests(snapshot: Snapshot, request: Request) -> list[Break]:
 def _covers(daemon: PodSpec, caller: PodSpec) -> bool:
     # Nearly every node runs Linux, so that selector excludes none.
     selected = {"kubernetes.io/os": "linux", **(caller.node_selector or {})}
-    own, other = (each.affinity.node_affinity and each.affinity.node_affinity.required for each in (daemon, caller))
+    own, other = (spec.affinity.node_affinity and spec.affinity.node_affinity.required for spec in (daemon, caller))
     return (daemon.node_selector or {}).items() <= selected.items() and own in (None, other)

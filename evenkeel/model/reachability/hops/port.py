@@ -1,4 +1,4 @@
-"""The hop from a port of a Service to the container that listens on its target."""
+"""Checks that each port of a Service leads to a port on which a container listens."""
 
 from __future__ import annotations
 
@@ -61,8 +61,14 @@ def check_service(snapshot: Snapshot, service: Service) -> Iterator[Break]:
 
 
 def _listens_elsewhere(snapshot: Snapshot, service: Service, port: ServicePort) -> bool:
-    """Return whether every container is probed on a port for clients that no Service leads to."""
-    workloads = [each for each in snapshot.derive(workloads_behind, service) if each.kind not in ("Job", "CronJob")]
+    """Return whether the workloads behind the Service seem to listen on a different port than the targetPort.
+
+    For each workload, all containers must declare ports, one must be probed on a port for clients that no Service leads
+    to, and no setting may mention the targetPort.
+    """
+    workloads = [
+        workload for workload in snapshot.derive(workloads_behind, service) if workload.kind not in ("Job", "CronJob")
+    ]
     if not workloads or service.headless or is_metrics_port_name(port.name):
         return False
     if may_be_injected_port(snapshot, [service.namespace], ""):
@@ -90,6 +96,10 @@ def _mentions(workload: Workload, number: int | str) -> bool:
     """Return whether a probe, a command line, a variable or a ConfigMap of the workload has this number."""
     texts = [content for _, _, content in config_map_entries(workload)]
     for _, container in workload.containers:
-        texts += (*(container.command or ()), *(container.args or ()), *(each.value for each in container.env or ()))
+        texts += (
+            *(container.command or ()),
+            *(container.args or ()),
+            *(variable.value for variable in container.env or ()),
+        )
         texts += map(str, probed_ports(container))
     return re.search(rf"(?<!\d){number}(?!\d)", "\n".join(texts)) is not None

@@ -1,4 +1,4 @@
-"""The kubelet's probes, without which a pod does not become or stay an endpoint."""
+"""Checks the ports of the kubelet's probes. A pod whose probes fail does not become or stay an endpoint."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The hop from a route to a port of its Service."""
+"""Checks the step from a route, such as an Ingress, to a port of its Service."""
 
 from __future__ import annotations
 
@@ -34,12 +34,13 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
 
 
 def missing_services(snapshot: Snapshot) -> Iterator[tuple[Service, Break]]:
-    """Yield a stand-in for each Service that a route of a cluster names but that does not exist, with the break.
+    """Yield a placeholder Service and a break for each Service that a route names but that does not exist.
 
-    Manifests are often partial, so there it is a finding, and a doubt about the Services that may be meant.
+    Nothing is yielded for manifests, because they are often incomplete. There, the missing Service is reported as a
+    finding, and as a possible break of the Services that the route may have meant.
     """
     targets = snapshot.derive(_dangling_targets) if snapshot.live else ()
-    for (namespace, name), target in {each.service: each for each in targets}.items():
+    for (namespace, name), target in {dangling.service: dangling for dangling in targets}.items():
         yield Service(metadata=Metadata(name=name, namespace=namespace)), _missing_service(target)
 
 
@@ -68,14 +69,14 @@ def _dangling_targets(snapshot: Snapshot) -> list[RouteTarget]:
         *product_route_targets(snapshot),
     ]
     return [
-        each
-        for each in targets
-        if each.carries_requests
-        and each.service[1]
-        and each.service not in inventory.services.by_key
-        and not is_redirected(snapshot, each)
-        and not snapshot.get_object(KnativeService, *each.service)
-        and (not namespaces_read or each.service[0] in namespaces_read)
+        target
+        for target in targets
+        if target.carries_requests
+        and target.service[1]
+        and target.service not in inventory.services.by_key
+        and not is_redirected(snapshot, target)
+        and not snapshot.get_object(KnativeService, *target.service)
+        and (not namespaces_read or target.service[0] in namespaces_read)
     ]
 
 

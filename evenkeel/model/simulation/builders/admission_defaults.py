@@ -30,10 +30,15 @@ def _runtime_classes(snapshot: Snapshot) -> dict[str, RuntimeClass]:
 
 
 def _with_runtime_class(spec: PodSpec, runtime_class: RuntimeClass) -> PodSpec:
-    """Source: Kubernetes documentation, "Runtime Class" and "Pod Overhead"."""
+    """Return the spec with the node selector, tolerations and overhead that its RuntimeClass adds.
+
+    Source: Kubernetes documentation, "Runtime Class" and "Pod Overhead".
+    """
     scheduling = runtime_class.scheduling
     own_tolerations = spec.tolerations or []
-    tolerations = own_tolerations + [each for each in scheduling.tolerations or () if each not in own_tolerations]
+    tolerations = own_tolerations + [
+        toleration for toleration in scheduling.tolerations or () if toleration not in own_tolerations
+    ]
     merged = structs.replace(
         spec,
         node_selector=(spec.node_selector or {}) | (scheduling.node_selector or {}) or None,

@@ -1,4 +1,7 @@
-"""Groups pods into backends: those behind the same Services, and those of a workload that serves no requests."""
+"""Groups pods into backends.
+
+A backend is a set of pods behind the same Services, or the pods of a workload that serves no requests.
+"""
 
 from __future__ import annotations
 
@@ -75,10 +78,11 @@ def build_backends(
 
 
 def _owner_of_leader(service: Service, owners: Sequence[Owner], services: Services) -> Owner | None:
-    """Return the owner to whose elected leader a Service leads, although the manifests show no endpoint for it.
+    """Return the owner whose elected leader is the endpoint of a Service, or None. This only applies to manifests.
 
-    The product gives its leader the label that the Service selects, or Patroni writes it into the Endpoints that are
-    named after its cluster. A label that only looks like a leader's is no evidence that anything sets it.
+    Manifests show no endpoint for such a Service, because the endpoint is chosen at run time. Either the product gives
+    its leader the label that the Service selects, or Patroni writes the leader's address into the Endpoints object that
+    is named after its cluster. The product must be known to set the label: a name that suggests a leader is not enough.
 
     Source: Patroni documentation, "Using Patroni with Kubernetes".
     """
@@ -90,7 +94,9 @@ def _owner_of_leader(service: Service, owners: Sequence[Owner], services: Servic
     elif service.headless or service.spec.type == "ExternalName":
         return None
     else:
-        neighbors = (each for each in services.snapshot.derive(all_workloads) if each.namespace == service.namespace)
+        neighbors = (
+            workload for workload in services.snapshot.derive(all_workloads) if workload.namespace == service.namespace
+        )
         candidates = [workload for workload in neighbors if service.name in workload.pod_labels.values()]
     electing = [
         owner

@@ -134,7 +134,9 @@ def _describe(resource: Object, snapshot: Snapshot) -> _Description | Exception 
     if operands is None:
         return None
     try:
-        objects = [_decode(each, resource, resource.api_version) for each in operands.describe(resource, snapshot)]
+        objects = [
+            _decode(operand, resource, resource.api_version) for operand in operands.describe(resource, snapshot)
+        ]
         return _Description(objects, operands.replaced_object(resource))
     except (Unreadable, msgspec.ValidationError):
         return None
@@ -160,7 +162,9 @@ def _decode(operand: Manifest, resource: Object, operator_version: str) -> Objec
     if isinstance(obj, Deployment | StatefulSet):
         obj.kind = owner_kind
         obj.metadata.labels = dict(resource.labels)
-        declared = [each.annotations[DEPENDS_ON] for each in (resource, obj) if DEPENDS_ON in each.annotations]
+        declared = [
+            annotated.annotations[DEPENDS_ON] for annotated in (resource, obj) if DEPENDS_ON in annotated.annotations
+        ]
         obj.metadata.annotations = resource.annotations | ({DEPENDS_ON: ",".join(declared)} if declared else {})
     return obj
 

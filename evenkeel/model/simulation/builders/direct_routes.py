@@ -67,7 +67,7 @@ def _reload(snapshot: Snapshot, proxy: Component) -> ProxyReload | None:
 
 
 def _uses_kube_proxy(route: Object, service: Service) -> bool:
-    if any(each.annotations.get(key) == "true" for each in (route, service) for key in _CLUSTER_IP_ANNOTATIONS):
+    if any(resource.annotations.get(key) == "true" for resource in (route, service) for key in _CLUSTER_IP_ANNOTATIONS):
         return True
     if isinstance(route, Ingress):
         return route.annotations.get(INGRESS_TARGET_TYPE) == "instance"

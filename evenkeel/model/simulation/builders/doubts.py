@@ -1,4 +1,4 @@
-"""Finds the backends, mostly data stores, of which it is not known how many pods they can lose."""
+"""Finds the backends for which it is unknown how many pods they can lose. Most of them are data stores."""
 
 from __future__ import annotations
 

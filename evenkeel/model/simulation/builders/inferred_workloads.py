@@ -1,4 +1,4 @@
-"""Infers the workloads that a cluster dump lacks from their pods, so that failures of those can be simulated."""
+"""Reconstructs the workloads that are missing from a cluster dump from their pods, so that they can be simulated."""
 
 from __future__ import annotations
 

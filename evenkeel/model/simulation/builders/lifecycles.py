@@ -1,4 +1,4 @@
-"""How long pods take to start and to stop, and what happens to their requests meanwhile."""
+"""Estimates how long pods take to start and to stop, and what happens to their requests during that time."""
 
 from __future__ import annotations
 
@@ -87,19 +87,26 @@ def has_probe(spec: PodSpec) -> bool:
 
 
 def unprobed_behind_proxy(spec: PodSpec) -> list[Container]:
-    """Return the applications beside a proxy container if the pod's readiness waits for none of them.
+    """Return the application containers that run beside a proxy, if no readiness or startup probe checks any of them.
 
-    A proxy listens at once, and no manifest shows whether it passes a probe's request on.
+    A probe of the proxy does not count. A proxy listens immediately, and a manifest does not show whether it forwards
+    the probe's request to the application.
     """
     containers = spec.running_containers
     if len(containers) < 2 or not any(map(_is_proxy, containers)):
         return []
-    applications = [each for each in containers if not _is_proxy(each) and not _only_drains_proxy(each)]
-    applications = [each for each in applications if each is containers[0] or _accepts_requests(each)]
-    if any(each.readiness_probe or each.startup_probe for each in applications):
+    applications = [
+        container for container in containers if not _is_proxy(container) and not _only_drains_proxy(container)
+    ]
+    applications = [
+        container for container in applications if container is containers[0] or _accepts_requests(container)
+    ]
+    if any(container.readiness_probe or container.startup_probe for container in applications):
         return []
-    ports = {port.container_port for each in applications for port in each.ports or ()}
-    probes = (probe for each in containers for probe in (each.readiness_probe, each.startup_probe) if probe)
+    ports = {port.container_port for container in applications for port in container.ports or ()}
+    probes = (
+        probe for container in containers for probe in (container.readiness_probe, container.startup_probe) if probe
+    )
     actions = (action for probe in probes for action in (probe.http_get, probe.tcp_socket, probe.grpc) if action)
     return [] if any(action.port in ports for action in actions) else applications
 

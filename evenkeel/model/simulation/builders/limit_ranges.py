@@ -27,8 +27,12 @@ def limit_range_violations(workload: Workload) -> Iterator[str]:
         return
     spec = with_admission_defaults(workload.spec, workload.namespace, workload.snapshot)
     containers = [
-        (f"container {each.name}", parse_resources(each.resources.requests), parse_resources(each.resources.limits))
-        for _, each in spec.all_containers
+        (
+            f"container {container.name}",
+            parse_resources(container.resources.requests),
+            parse_resources(container.resources.limits),
+        )
+        for _, container in spec.all_containers
     ]
     pod = structs.replace(spec, overhead=None)
     subjects = {

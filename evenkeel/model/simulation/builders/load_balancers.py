@@ -1,4 +1,4 @@
-"""Cloud load balancers that send requests straight to pods and learn of changes late.
+"""Finds the cloud load balancers that send requests directly to pods, and so notice changes to the pods late.
 
 Source: AWS Load Balancer Controller documentation, "Pod readiness gate"; Google Kubernetes Engine documentation,
 "Container-native load balancing".
@@ -89,7 +89,9 @@ class Targets:
         self._ingress_delays_s: dict[tuple[str, str], int] = {}
         for ingress in list_if_readable(snapshot, Ingress):
             if delay_s := _stated_delay_s(ingress):
-                for key in ((ingress.namespace, each.service.name) for _, each in ingress.backends if each.service):
+                for key in (
+                    (ingress.namespace, backend.service.name) for _, backend in ingress.backends if backend.service
+                ):
                     self._ingress_delays_s[key] = max(delay_s, self._ingress_delays_s.get(key, 0))
 
     def _selecting(self, pod: PodInfo) -> list[Service]:
@@ -97,13 +99,16 @@ class Targets:
         return [service for service in candidates if indexes.selects(service, pod.labels)]
 
     def deregistration_delay_s(self, pod: PodInfo) -> int:
-        """Return the stated seconds for which a load balancer keeps its connections to such a pod once it is deleted.
+        """Return for how many seconds a load balancer keeps its connections to the pod after the pod is deleted.
 
-        It is 0 if no annotation states them. That of a Service takes precedence over that of an Ingress.
+        The delay is read from annotations, and is 0 if there are none. A Service's annotation takes precedence over
+        that of an Ingress.
 
         Source: Elastic Load Balancing documentation, "Deregistration delay".
         """
-        stated = ((_stated_delay_s(each), self._ingress_delays_s.get(each.key, 0)) for each in self._selecting(pod))
+        stated = (
+            (_stated_delay_s(service), self._ingress_delays_s.get(service.key, 0)) for service in self._selecting(pod)
+        )
         return max((inherited if own is None else own for own, inherited in stated), default=0)
 
     def registration(self, pod: PodInfo) -> Registration:

@@ -29,8 +29,8 @@ def attach_loads(snapshot: Snapshot, backends: Sequence[Backend]) -> None:
     if not usage:
         return
     scalers = {
-        f"{each.target.kind} {each.namespace}/{each.target.name}": each
-        for each in list_if_readable(snapshot, HorizontalPodAutoscaler)
+        f"{scaler.target.kind} {scaler.namespace}/{scaler.target.name}": scaler
+        for scaler in list_if_readable(snapshot, HorizontalPodAutoscaler)
     }
     idle = cache(partial(_idle_millicores, usage))
     for backend in filter(shares_load, backends):
@@ -78,13 +78,16 @@ def _load(
 
 
 def _demand_of_main_container(usage: Usage, spec: PodSpec) -> float:
-    """Return the pods needed if the usage of whole pods is all that of the container with the largest request.
+    """Return how many pods the load needs, assuming that the main container causes all of the pods' CPU usage.
 
-    A container can't use the limit of another. The result is 0 if the usage of each container is known.
+    The main container is the one with the largest CPU request. Only its limit counts, because a container can't use the
+    limit of another. The result is 0 if the usage of each container is known, or if there is only one container.
     """
     if WHOLE_POD not in usage.millicores or len(spec.running_containers) < 2:
         return 0
-    limit = cpu_limit(spec, max((each.name for each in spec.running_containers), key=partial(cpu_request, spec)))
+    limit = cpu_limit(
+        spec, max((container.name for container in spec.running_containers), key=partial(cpu_request, spec))
+    )
     return usage.total / limit if limit else 0
 
 

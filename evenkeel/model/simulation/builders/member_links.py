@@ -1,4 +1,7 @@
-"""The dependencies between the parts of one data store, which no address in its configuration shows."""
+"""Adds the dependencies between the parts of one data store, such as a primary and its synchronous standbys.
+
+The detectors miss these dependencies, because no address in the data store's configuration shows them.
+"""
 
 from __future__ import annotations
 
@@ -43,7 +46,7 @@ def _between_operands(owners: Sequence[Owner]) -> Iterator[Link]:
         for owner, other in permutations(operands, 2) if adapter is not None else ():
             if adapter is None or not adapter.needs(owner, other):
                 continue
-            candidates = sorted(_backends(other), key=lambda each: (-len(each.pods), each.follows_leader))
+            candidates = sorted(_backends(other), key=lambda backend: (-len(backend.pods), backend.follows_leader))
             missing = Backend(other.reference, (), (), (), unknown="no Service selects its pods")
             for source in _backends(owner):
                 yield _hard_link(

@@ -1,4 +1,6 @@
-"""Pod Security admission, which rejects the replacements of pods that are older than their namespace's label.
+"""Checks whether Pod Security admission would reject the replacement of a running pod.
+
+That can happen if the pod was created before its namespace got a Pod Security label.
 
 SELinux options, AppArmor profiles, sysctls, `procMount` and rare volume types are not checked.
 

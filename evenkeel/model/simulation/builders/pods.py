@@ -101,7 +101,7 @@ class PodFactory:
 
 def _may_listen(owner: Owner, spec: PodSpec) -> bool:
     """Return whether anything suggests that the pods get requests: a Service, a port or the host's network."""
-    if owner.workload is None or spec.host_network or any(each.ports for each in spec.running_containers):
+    if owner.workload is None or spec.host_network or any(container.ports for container in spec.running_containers):
         return True
     try:
         return bool(owner.workload.services)
@@ -112,7 +112,7 @@ def _may_listen(owner: Owner, spec: PodSpec) -> bool:
 def workload_owner(workload: Workload, replicas: int) -> Owner:
     """Return the owner, without pods, that stands for a workload."""
     operator = workload.object.controller
-    doubt = next((each.doubt for each in setbacks(workload) if each.doubt), "")
+    doubt = next((setback.doubt for setback in setbacks(workload) if setback.doubt), "")
     return Owner(
         workload.namespace,
         workload.kind,
@@ -124,7 +124,7 @@ def workload_owner(workload: Workload, replicas: int) -> Owner:
         getattr(workload.object.spec, "min_ready_seconds", 0),
         unmodelled_field(workload.spec, workload.spec_path) or doubt or image_problem(workload, Availability.UNKNOWN),
         find_defect(workload),
-        setbacks=tuple(each for each in setbacks(workload) if not each.doubt),
+        setbacks=tuple(setback for setback in setbacks(workload) if not setback.doubt),
     )
 
 

@@ -1,4 +1,4 @@
-"""Reads the kinds that a simulation can do without, and remembers what was missing."""
+"""Reads the optional kinds of objects that a simulation can run without, and reports why a kind is missing."""
 
 from __future__ import annotations
 

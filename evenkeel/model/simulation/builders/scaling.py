@@ -61,7 +61,9 @@ def _tolerance(rules: Mapping[str, object]) -> float:
 
 def _failed_condition(scaler: HorizontalPodAutoscaler) -> str:
     conditions = map(scaler.status.condition, ("AbleToScale", "ScalingActive"))
-    failed = next((each for each in conditions if each is not None and each.status == "False"), None)
+    failed = next(
+        (condition for condition in conditions if condition is not None and condition.status == "False"), None
+    )
     return "" if failed is None else f"does not work ({failed.reason or failed.type})"
 
 

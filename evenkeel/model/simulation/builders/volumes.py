@@ -77,7 +77,7 @@ class Volumes:
 
     def _has_local_volumes(self, storage_class: str) -> bool:
         provisioner = self._provisioners.get(storage_class, storage_class)
-        members = [each.spec for each in self._volumes.values() if each.spec.storage_class_name == storage_class]
+        members = [volume.spec for volume in self._volumes.values() if volume.spec.storage_class_name == storage_class]
         if provisioner == _NO_PROVISIONER:  # volumes that were created by hand may be NFS exports
             return not members or not all(member.is_reachable_from_any_node for member in members)
         if storage_class and members and storage_class not in self._provisioners:  # it only pairs claims with volumes

@@ -112,7 +112,10 @@ def _is_routine(simulation: Simulation, template: SimulatedPod, max_surge: int, 
         and all(map(simulation.endpoints.is_up, owner.starts_after))
         and len(owner.pods) == owner.replicas
         and all(pod.ready and pod.backends == template.backends for pod in owner.pods)
-        and all(each.serving - max_unavailable >= max(each.required, each.pods_for_load) for each in template.backends)
+        and all(
+            backend.serving - max_unavailable >= max(backend.required, backend.pods_for_load)
+            for backend in template.backends
+        )
         and simulation.admission.refusal(template, info, max_surge) is None
         and scheduler.has_ample_capacity(info, owner.replicas, simulation.state)
     )

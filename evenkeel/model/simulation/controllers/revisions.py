@@ -1,4 +1,4 @@
-"""What the rollouts of all controllers have in common."""
+"""Provides the helpers that the rollouts of all controllers share, such as building a pod of the next revision."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""What Percona's operators have in common. Each component of a resource has a section of the same form.
+"""Provides the code that the adapters for Percona's operators share.
+
+In Percona's custom resources, each component is configured in a section with the same structure.
 
 Source: Percona documentation, "Custom Resource options" of the operators for MySQL and MongoDB.
 """

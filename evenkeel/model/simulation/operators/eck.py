@@ -83,11 +83,16 @@ def _node_set_pods(cluster: CustomResource, node_set: Manifest, suffix: str) -> 
 
 
 def _describe_elasticsearch(cluster: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]:
-    node_sets = [each for each in unstructured.mappings(cluster.spec, "nodeSets") if operands.count(each, "count")]
-    nodes = {role: sum(operands.count(each, "count") for each in node_sets if role in _roles(each)) for role in ROLES}
+    node_sets = [
+        node_set for node_set in unstructured.mappings(cluster.spec, "nodeSets") if operands.count(node_set, "count")
+    ]
+    nodes = {
+        role: sum(operands.count(node_set, "count") for node_set in node_sets if role in _roles(node_set))
+        for role in ROLES
+    }
     if not nodes["master"] or not nodes["data"]:
         raise Unreadable(f"{cluster.reference} has no master or no data nodes")
-    has_other_masters = any(("master" in _roles(each)) != ("data" in _roles(each)) for each in node_sets)
+    has_other_masters = any(("master" in _roles(node_set)) != ("data" in _roles(node_set)) for node_set in node_sets)
     for node_set in node_sets:
         suffix = f"-es-{unstructured.text(node_set, 'name')}" if len(node_sets) > 1 else ""
         needs = f"{cluster.name}-es-masters" if has_other_masters and "data" in _roles(node_set) else ""
@@ -95,7 +100,7 @@ def _describe_elasticsearch(cluster: CustomResource, snapshot: Snapshot) -> Iter
 
     labels = _cluster_labels(cluster)
     majority = nodes["master"] // 2 + 1
-    zone_aware = any(_setting(each, "cluster.routing.allocation.awareness.attributes") for each in node_sets)
+    zone_aware = any(_setting(node_set, "cluster.routing.allocation.awareness.attributes") for node_set in node_sets)
     required = (nodes["data"] + 1) // 2 if zone_aware else max(1, nodes["data"] - 1)
     if has_other_masters:
         masters = operands.service(cluster, "-es-masters", labels | {MASTER_LABEL: "true"}, 9300)
@@ -106,7 +111,7 @@ def _describe_elasticsearch(cluster: CustomResource, snapshot: Snapshot) -> Iter
         http = operands.service(cluster, suffix, labels | {DATA_LABEL: "true"}, 9200)
         yield operands.with_quorum(http, ELASTICSEARCH.name, required)
 
-    total = sum(operands.count(each, "count") for each in node_sets)
+    total = sum(operands.count(node_set, "count") for node_set in node_sets)
     if own_budget := unstructured.mapping(cluster.spec, "podDisruptionBudget.spec"):
         yield operands.manifest(cluster, "policy/v1", "PodDisruptionBudget", own_budget, "-es-default")
     elif cluster.spec.get("podDisruptionBudget") != {}:  # which switches it off

@@ -37,7 +37,7 @@ def _describe(cluster: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]
     settings = cluster.spec | unstructured.mapping(override, "template.spec")
     constraints = unstructured.mappings(settings, "topologySpreadConstraints")
     has_default_spread = cluster.annotations.get("rabbitmq.com/disable-default-topology-spread-constraints") != "true"
-    if has_default_spread and all(each.get("topologyKey") != ZONE_LABEL for each in constraints):
+    if has_default_spread and all(constraint.get("topologyKey") != ZONE_LABEL for constraint in constraints):
         spread = {"topologyKey": ZONE_LABEL, "whenUnsatisfiable": "ScheduleAnyway"}
         settings["topologySpreadConstraints"] = [*constraints, spread | {"labelSelector": {"matchLabels": selector}}]
     container = {"name": "rabbitmq", "resources": cluster.spec.get("resources") or {}}

@@ -67,7 +67,9 @@ class _Nodes(NamedTuple):
 
 def _belonging_to(kafka: CustomResource, model: type[CustomResource], snapshot: Snapshot) -> list[CustomResource]:
     resources = snapshot.list_in_namespace(model, kafka.namespace)
-    return list({each.name: each for each in resources if each.labels.get(CLUSTER_LABEL) == kafka.name}.values())
+    return list(
+        {resource.name: resource for resource in resources if resource.labels.get(CLUSTER_LABEL) == kafka.name}.values()
+    )
 
 
 def _count_nodes(kafka: CustomResource, snapshot: Snapshot) -> _Nodes:
@@ -125,7 +127,9 @@ def _pods(resource: CustomResource, section: Manifest, labels: dict[str, str], p
     if servers := unstructured.text(section, "bootstrapServers"):
         container["env"] = [{"name": "KAFKA_BOOTSTRAP_SERVERS", "value": servers}]
     volumes = unstructured.mappings(section, "storage.volumes") or [unstructured.mapping(section, "storage")]
-    claims = ({"storageClassName": each.get("class")} for each in volumes if each.get("type") == "persistent-claim")
+    claims = (
+        {"storageClassName": volume.get("class")} for volume in volumes if volume.get("type") == "persistent-claim"
+    )
     template = operands.pod_template(labels, settings, container, port)
     return operands.members(resource, operands.count(section, "replicas"), template, next(claims, None), suffix)
 

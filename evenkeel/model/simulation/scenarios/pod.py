@@ -44,7 +44,10 @@ def _is_redundant(pod: SimulatedPod, cluster: Cluster) -> bool:
         owner.workload is not None
         and not (owner.operator or owner.unmodelled or owner.workload.replicas_doubt or pod.has_side_effects)
         and pod.replacement_info.priority <= cluster.state.lowest_priority
-        and all(each.serving > each.pods_for_load and not (each.election or each.doubt) for each in pod.backends)
+        and all(
+            backend.serving > backend.pods_for_load and not (backend.election or backend.doubt)
+            for backend in pod.backends
+        )
     )
 
 

@@ -1,4 +1,4 @@
-"""Every node is drained, and is then restarted or replaced, as the provider of its pool does it."""
+"""Simulates a cluster upgrade: each node is drained and then restarted or replaced, as its pool's provider would."""
 
 from __future__ import annotations
 
@@ -65,12 +65,15 @@ def with_unlucky_orders(cluster: Cluster, upgrade: Upgrade) -> list[Disruption]:
 
 
 def _unlucky_orders(cluster: Cluster, upgrade: Upgrade) -> list[Disruption]:
-    """Return for each service that no budget protects an upgrade that begins with that service's nodes.
+    """Return, for each backend that no PodDisruptionBudget protects, an upgrade of only that backend's nodes.
 
-    A provider may take any nodes together or in close succession. A few random orders would miss that in a large pool.
+    A provider may drain any nodes together or in quick succession. In a large pool, simulating a few random orders
+    would miss the order that is worst for a particular backend.
     """
-    strategy_of = {node: each for each in upgrade.strategies for node in each.nodes}
-    is_patient = not pools.provided(upgrade.strategies) and all(each.parallel == 1 for each in upgrade.strategies)
+    strategy_of = {node: strategy for strategy in upgrade.strategies for node in strategy.nodes}
+    is_patient = not pools.provided(upgrade.strategies) and all(
+        strategy.parallel == 1 for strategy in upgrade.strategies
+    )
     # In a large pool, the other pods of these nodes would take most of the time, and have their own turn anyway.
     is_large = len(strategy_of) > SMALL_POOL
     unlucky: dict[Disruption, None] = {}
@@ -78,9 +81,9 @@ def _unlucky_orders(cluster: Cluster, upgrade: Upgrade) -> list[Disruption]:
         nodes = list(dict.fromkeys(pod.node for pod in backend.pods if pod.ready and pod.node in strategy_of))
         if len(nodes) > 1 and _is_unprotected(backend, {strategy_of[node].deadline for node in nodes}):
             parts = (
-                replace(each, nodes=own)
-                for each in upgrade.strategies
-                if (own := tuple(node for node in nodes if strategy_of[node] is each))
+                replace(strategy, nodes=own)
+                for strategy in upgrade.strategies
+                if (own := tuple(node for node in nodes if strategy_of[node] is strategy))
             )
             only = frozenset(pod.owner for pod in backend.pods if is_large)
             unlucky[Perhaps(Upgrade(tuple(parts), upgrade.target, must_finish=False, only=only))] = None
@@ -88,12 +91,15 @@ def _unlucky_orders(cluster: Cluster, upgrade: Upgrade) -> list[Disruption]:
 
 
 def _is_unprotected(backend: Backend, deadlines: Iterable[Deadline | None]) -> bool:
-    """Return whether evictions may leave the backend too few pods, for its quorum or for its load.
+    """Return whether evictions may leave the backend with too few pods for its quorum or its load.
 
-    A budget does not protect it from a deadline that may pass while it waits for a node and for each of its pods.
+    A PodDisruptionBudget gives no protection if the provider's drain deadline can pass in the time that it takes to
+    provision a node and to start each of the backend's pods.
     """
     waiting_s = NODE_PROVISIONING_S + sum(slow_start_s(pod.lifecycle) for pod in backend.pods)
-    if any(each.seconds_for(pod) < waiting_s for each in deadlines if each is not None for pod in backend.pods):
+    if any(
+        deadline.seconds_for(pod) < waiting_s for deadline in deadlines if deadline is not None for pod in backend.pods
+    ):
         return True
     needed = max(backend.required, backend.pods_for_load)
     return any(

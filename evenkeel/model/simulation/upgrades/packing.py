@@ -1,4 +1,6 @@
-"""Where Karpenter expects the pods of nodes that it removes. The scheduler may later place them otherwise.
+"""Predicts where Karpenter plans to put the pods of the nodes that it removes.
+
+The scheduler may later choose other nodes for these pods.
 
 Source: Karpenter documentation, "Disruption", under "Control Flow".
 """

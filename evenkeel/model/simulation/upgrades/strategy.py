@@ -1,4 +1,4 @@
-"""What the upgrades of all providers have in common."""
+"""Defines the types and helpers that all providers of node upgrades share: `Provider`, `Pool` and `Strategy`."""
 
 from __future__ import annotations
 

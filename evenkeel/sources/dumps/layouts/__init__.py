@@ -1,4 +1,10 @@
-"""The directory layouts of the tools that dump clusters. Each module defines a `LAYOUT`, and is found automatically."""
+"""Describes the directory layouts of the tools that dump clusters, with one module for each tool.
+
+Each module defines a `LAYOUT` and is found automatically. `dumps/detection.py` uses the layouts to recognize a tool's
+output and to find the files that hold Kubernetes objects.
+
+Read `Layout` in this file first, and then `velero.py` for an example.
+"""
 
 from __future__ import annotations
 

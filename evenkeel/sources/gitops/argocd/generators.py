@@ -50,7 +50,9 @@ def generate(generator: Manifest, generation: Generation, inherited: Manifest | 
     if values := mapping(fields, "values"):
         visible = [(inherited or {}) | parameters for parameters in parameter_sets]
         filled = templates.fill({"values": values}, visible, go_template=generation.go_template)
-        parameter_sets = [each | generation.shaped(extra) for each, extra in zip(parameter_sets, filled, strict=True)]
+        parameter_sets = [
+            parameters | generation.shaped(extra) for parameters, extra in zip(parameter_sets, filled, strict=True)
+        ]
     if fields.get("flatList") is True:
         parameter_sets = [{"clusters": parameter_sets}]
     return [parameters for parameters in parameter_sets if is_selected(generator, flatten(parameters))]
@@ -59,7 +61,7 @@ def generate(generator: Manifest, generation: Generation, inherited: Manifest | 
 def _list(fields: Manifest, generation: Generation) -> list[Manifest]:
     embedded: list[Manifest] = next(iter(parse(text(fields, "elementsYaml"), "its `elementsYaml`")), [])
     elements = fields.get("elements") or []
-    if not all(isinstance(each, list) and mappings(each) == each for each in (elements, embedded)):
+    if not all(isinstance(value, list) and mappings(value) == value for value in (elements, embedded)):
         raise SourceError("the elements of its list generator are not a list of mappings; correct them")
     return [generation.shaped(element) for element in elements + embedded]
 

@@ -35,7 +35,7 @@ def generate(fields: Manifest, generation: Generation) -> list[Manifest]:
         parameter_sets = [_path_parameters(fields, generation, path) for path in paths]
     else:
         paths = _select(repository, text(fields, "repoURL"), mappings(fields, "files"), _walk_files, _matches_file)
-        parameter_sets = [each for path in paths for each in _file_parameters(fields, generation, path)]
+        parameter_sets = [parameters for path in paths for parameters in _file_parameters(fields, generation, path)]
     if not checkout.is_checked_out(repository, text(fields, "revision")):
         generation.add_gap(checkout.OTHER_REVISION)
     return parameter_sets

@@ -1,4 +1,4 @@
-"""What the generators of an ApplicationSet share."""
+"""Provides the state and helpers that the generators of an ApplicationSet share."""
 
 from __future__ import annotations
 

@@ -87,7 +87,11 @@ def _substitute(templates: Sequence[str], parameter_sets: Sequence[Manifest]) ->
             raise SourceError(str(MAX_RENDER_MIB.exceeded("its Applications are larger than")))
         return result
 
-    return [_ACTION.sub(partial(replacement, each), template) for each in parameter_sets for template in templates]
+    return [
+        _ACTION.sub(partial(replacement, parameter_set), template)
+        for parameter_set in parameter_sets
+        for template in templates
+    ]
 
 
 def _run_go_templates(templates: Sequence[str], parameter_sets: Sequence[Manifest]) -> list[str]:

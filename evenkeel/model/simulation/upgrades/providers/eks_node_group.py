@@ -57,7 +57,7 @@ def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, An
     if not (name := unstructured.text(document, "nodegroup.nodegroupName")):
         return None
     if issues := [
-        unstructured.text(each, "code") for each in unstructured.mappings(document, "nodegroup.health.issues")
+        unstructured.text(issue, "code") for issue in unstructured.mappings(document, "nodegroup.health.issues")
     ]:
         raise ValueError(f"node group {name} has health issues ({join_truncated(issues)}); repair it before an update")
     update = unstructured.mapping(document, "nodegroup.updateConfig")

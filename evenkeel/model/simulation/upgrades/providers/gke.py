@@ -1,4 +1,6 @@
-"""The node pools of Google Kubernetes Engine. Both of its strategies end by deleting the pods that would not leave.
+"""Models upgrades of node pools in Google Kubernetes Engine.
+
+Both of GKE's strategies end by deleting the pods that could not be evicted.
 
 Source: GKE documentation, "Node upgrade strategies".
 """

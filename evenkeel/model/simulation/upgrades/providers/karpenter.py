@@ -110,8 +110,8 @@ class Drift(Replacement):
         rotation = _Rotation(self.start_time_s(simulation))
         while waiting and self.parallel:
             yield lambda: len(rotation.chosen) < self.parallel
-            due = (each for each in waiting if rotation.spared_until.get(each, 0) <= simulation.now)
-            node = next((each for each in due if not self._is_protected(simulation, each)), None)
+            due = (candidate for candidate in waiting if rotation.spared_until.get(candidate, 0) <= simulation.now)
+            node = next((candidate for candidate in due if not self._is_protected(simulation, candidate)), None)
             if node is None:
                 if not (yield simulation.next_change()):
                     break
@@ -198,7 +198,7 @@ class Drift(Replacement):
     def _why_no_replacement(self, simulation: Simulation, node: NodeInfo, pod: SimulatedPod) -> str:
         if not self.is_ready:
             return f"NodePool {self.pool} is not Ready"
-        if not cloud.pool_can_grow(simulation, node, (each for each in self.nodes if each.removed)):
+        if not cloud.pool_can_grow(simulation, node, (pool_node for pool_node in self.nodes if pool_node.removed)):
             return f"NodePool {self.pool} is at its limits"
         if not scheduler.is_allowed_on(pod.replacement_info, self.successors[node], simulation.state):
             return f"the labels or taints of new nodes in NodePool {self.pool} exclude a pod"
@@ -242,15 +242,18 @@ def _tolerates_disruption(pod: SimulatedPod) -> bool:
 
 
 def _is_expected_to_move(simulation: Simulation, pod: SimulatedPod) -> bool:
-    """Karpenter keeps no room for a pod that only a deadline can remove."""
+    """Return whether Karpenter reserves room for the pod on another node.
+
+    Karpenter reserves none for a pod that is already deleted, or whose budget or annotation never allows an eviction.
+    """
     limits = (budget.object.spec for budget in simulation.status(pod).budgets)
-    is_pinned = any(each.max_unavailable in (0, "0%") or each.min_available == "100%" for each in limits)
+    is_pinned = any(limit.max_unavailable in (0, "0%") or limit.min_available == "100%" for limit in limits)
     return not (simulation.is_deleted(pod) or is_pinned or _annotation_refusal(simulation, None, pod))
 
 
 def _refusals(simulation: Simulation, node: NodeInfo) -> Iterator[Obstacle]:
-    """Also the pods of DaemonSets keep Karpenter from choosing their node."""
-    for pod in (each for each in pods_on(node) if simulation.drains_owner(each.owner)):
+    """Yield the annotations and budgets that keep Karpenter from disrupting the node. DaemonSet pods count too."""
+    for pod in (candidate for candidate in pods_on(node) if simulation.drains_owner(candidate.owner)):
         by_budget = None if _tolerates_disruption(pod) else budget_refusal(simulation, pod)
         if obstacle := _annotation_refusal(simulation, None, pod) or by_budget:
             yield obstacle
@@ -285,7 +288,7 @@ def strategy(pool: Pool, cluster: Cluster, distribution: Distribution) -> Strate
         grace_period = pool.setting(None, distribution.termination_grace_period, "terminationGracePeriod")
     # A change of the NodePool's period does not reach the nodes that exist.
     claimed = {duration_s(cluster.node_grace_periods.get(node.name, grace_period)) for node in pool.nodes}
-    grace_s = min((each for each in claimed if each is not None), default=None)
+    grace_s = min((period_s for period_s in claimed if period_s is not None), default=None)
     expire_after = unstructured.text(spec, "template.spec.expireAfter") or unstructured.text(
         spec, "disruption.expireAfter"
     )
@@ -322,12 +325,12 @@ def _caveats(pool: Pool, spec: Mapping[str, Any], grace_periods: int) -> Iterato
         yield Caveat(f"the nodes of {name} differ in their terminationGracePeriod")  # the shortest is simulated
     if len({INITIALIZED_LABEL in node.labels for node in pool.nodes}) > 1:
         yield Caveat(f"{name} has a node without {INITIALIZED_LABEL}, which Karpenter does not disrupt")
-    if keys := sorted({each.key for node in pool.nodes for each in node_templates.unmet(node, spec)}):
+    if keys := sorted({requirement.key for node in pool.nodes for requirement in node_templates.unmet(node, spec)}):
         yield Caveat(f"{name} requires another {join_truncated(keys)} than its nodes have", everyone)
     scheduled = [budget for budget in unstructured.mappings(spec, "disruption.budgets") if "schedule" in budget]
     if not all(schedules.is_valid(unstructured.text(budget, "schedule")) for budget in scheduled):
         yield Caveat(f"{name} has a budget with an invalid schedule, so Karpenter replaces no node; correct it")
-    elif not schedules.leave_a_pause([each for each in scheduled if _allowed(pool, [each], "Drifted") == 0]):
+    elif not schedules.leave_a_pause([budget for budget in scheduled if _allowed(pool, [budget], "Drifted") == 0]):
         yield Caveat(f"{name} seems to have a scheduled budget of 0 at all times; pause it for the upgrade")
     if "replicas" in spec:
         yield Caveat(f"{name} is static, and Karpenter replaces such nodes in another way", everyone)
@@ -343,7 +346,7 @@ def _allowed(pool: Pool, budgets: Sequence[Mapping[str, Any]], reason: str) -> i
     """Return how many nodes may be disrupted at once for the reason."""
     applicable = (budget for budget in budgets if reason in (unstructured.texts(budget, "reasons") or [reason]))
     amounts = (str(budget.get("nodes")) for budget in applicable)
-    return min((pool.count(each) for each in amounts if _AMOUNT.fullmatch(each)), default=len(pool.nodes))
+    return min((pool.count(amount) for amount in amounts if _AMOUNT.fullmatch(amount)), default=len(pool.nodes))
 
 
 PROVIDER = Provider(

@@ -1,4 +1,4 @@
-"""The nodes of no known provider: `kubectl drain` empties one after another, and waits for as long as it takes."""
+"""Models the upgrade of nodes without a known provider: `kubectl drain` empties one node at a time, with no timeout."""
 
 from __future__ import annotations
 
