@@ -24,7 +24,7 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from benchmarks.prober import serve  # noqa: E402
-from evenkeel.chaos.load.traffic import RunningTraffic, Traffic  # noqa: E402
+from evenkeel.chaos.load.traffic import LoadTraffic, RunningTraffic  # noqa: E402
 
 CONNECTIONS = 20
 _REQUEST_COUNT = re.compile(r"(\d+) requests in")
@@ -50,7 +50,7 @@ def wrk(program: str, url: str, seconds: float, reuse: bool) -> dict[str, float]
 def locust(url: str, seconds: float, reuse: bool) -> dict[str, float]:
     """Run Locust, and return its request count and CPU seconds while all users were active."""
     # The rate is unreachable, so each user sends its next request as soon as it has a response.
-    traffic = Traffic(
+    traffic = LoadTraffic(
         host=url.rstrip("/"),
         per_user=10_000,
         peak=10_000 * CONNECTIONS,

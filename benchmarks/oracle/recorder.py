@@ -12,7 +12,7 @@ import msgspec
 
 from benchmarks.oracle import generator, objects
 from benchmarks.oracle.nodes import ZONE
-from benchmarks.oracle.recording import Outcome, Recording, Run
+from benchmarks.oracle.recording import ObservedImpact, Recording, Run
 from benchmarks.oracle.workload import Manifest
 from evenkeel.audit.rehearsal import scenarios
 from evenkeel.audit.rehearsal.api import PARALLEL_REQUESTS, RehearsalError
@@ -103,7 +103,7 @@ def add_runs(plane: ControlPlane, recording: Recording, runs: Sequence[Run]) -> 
         result = _rehearse(plane, Disruption(run.scenario, _disrupted_objects(recording, run)))
         outcomes = {service: result.services[service] for service in recording.services}
         affected = {
-            service: Outcome(outcome.effect, outcome.reason)
+            service: ObservedImpact(outcome.effect, outcome.reason)
             for service, outcome in outcomes.items()
             if outcome.effect is not Effect.OK
         }

@@ -21,7 +21,7 @@ T = TypeVar("T")
 SUFFIX = ".json.gz"
 
 
-class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
+class ObservedImpact(msgspec.Struct, frozen=True, omit_defaults=True):
     """What one run did to one Service, with the messages of Kubernetes that explain it."""
 
     effect: Effect
@@ -37,11 +37,11 @@ class Run(msgspec.Struct, kw_only=True, omit_defaults=True):
 
     scenario: Scenario
     targets: list[str]
-    outcomes: dict[str, Outcome] = {}
+    outcomes: dict[str, ObservedImpact] = {}
     repeat: bool = False
 
-    def outcome(self, service: str) -> Outcome:
-        return self.outcomes.get(service, Outcome(Effect.OK))
+    def outcome(self, service: str) -> ObservedImpact:
+        return self.outcomes.get(service, ObservedImpact(Effect.OK))
 
 
 class Recording(msgspec.Struct, kw_only=True):

@@ -11,10 +11,10 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.addresses import services_in
 from evenkeel.base.result.model import Part
-from evenkeel.report.writer import Header
+from evenkeel.report.writer import RunHeader
 
 
-def run_header(opened: Input, part: Part | None = None) -> Header:
+def run_header(opened: Input, part: Part | None = None) -> RunHeader:
     """Return the header of a run on this input, with what has been read of it so far."""
     cluster = dict(opened.connection.facts) if opened.connection is not None else {}
     if name := opened.options.file_names:
@@ -28,7 +28,7 @@ def run_header(opened: Input, part: Part | None = None) -> Header:
             cluster["environment"] = environment.name
     if part is not None:
         cluster["part"] = msgspec.to_builtins(part)
-    return Header(cluster, profile_header(opened.profile), [str(problem) for problem in opened.new_problems()])
+    return RunHeader(cluster, profile_header(opened.profile), [str(problem) for problem in opened.new_problems()])
 
 
 def profile_header(profile: Profile) -> dict[str, Any]:

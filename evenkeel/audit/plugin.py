@@ -237,13 +237,13 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, o
     return True
 
 
-def _record(item: pytest.Item, outcome: verdict.Outcome) -> None:
+def _record(item: pytest.Item, outcome: verdict.ControlOutcome) -> None:
     session = get_session(item.config)
     item.user_properties.append((CONTROL_PROPERTY, outcome.as_dict(session.ownership().of)))
     session.record(outcome)
 
 
-def _raise_pytest_outcome(outcome: verdict.Outcome, *, strict: bool) -> None:
+def _raise_pytest_outcome(outcome: verdict.ControlOutcome, *, strict: bool) -> None:
     """Fail or skip the test according to the verdict, or re-raise the control's own error.
 
     `fail` fails the test with the findings and no traceback. Verdicts other than `pass` and `fail` skip it, except that

@@ -21,7 +21,7 @@ from evenkeel.audit.opening import (
     open_input,
 )
 from evenkeel.audit.part import Narrowing, mismatch
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.base.profile.acceptance import WEAKNESS_KINDS
 from evenkeel.base.result.model import Part
 from evenkeel.base.wording import did_you_mean, one_line
@@ -50,7 +50,7 @@ class AuditSession:
         self.input = Input(InputOptions(cluster=NO_CLUSTER))  # until the options are read
         self.choice: cluster_choice.ClusterChoice | None = None
         self._origin: cluster_choice.Origin | None = None
-        self.outcomes: list[Outcome] = []
+        self.outcomes: list[ControlOutcome] = []
         self.classifier = FindingClassifier()  # until the failure matrix has been estimated
         self.part: Part | None = None
         self.narrowing: Narrowing | None = None  # set with the failure matrix, if there is a part
@@ -210,7 +210,7 @@ class AuditSession:
         if self.input.loaded_snapshot is None and self.input.connection is None:
             raise pytest.UsageError(NO_INPUT_MESSAGE)
 
-    def record(self, outcome: Outcome) -> None:
+    def record(self, outcome: ControlOutcome) -> None:
         """Store a control's outcome, and note whether its waivers could have matched."""
         self.outcomes.append(outcome)
         # In a narrowed run, a waiver without a finding may be that of another team.

@@ -32,7 +32,7 @@ NOT_APPLICABLE_REASON = "there is nothing here to which it applies"
 
 
 @dataclass
-class Outcome:
+class ControlOutcome:
     """A control's verdict and findings. `error` is set if the control itself raised an error."""
 
     control: Control
@@ -101,7 +101,7 @@ def compute_outcome(
     waivers: Waivers = NO_WAIVERS,
     classifier: FindingClassifier | None = None,
     narrowing: Narrowing | None = None,
-) -> Outcome:
+) -> ControlOutcome:
     """Return the outcome of a control from its findings and from the `error` that ended its function, if any.
 
     An open finding gives `fail`. An error, unreadable input or an undecodable object gives `unknown`, never `pass`. A
@@ -128,7 +128,7 @@ def compute_outcome(
         else:
             findings.append(finding)
     error_text = redact.text(str(error))  # the text may come from the cluster
-    aborted = Outcome(control, "unknown", error_text, checked_counts=collected.checked_counts)
+    aborted = ControlOutcome(control, "unknown", error_text, checked_counts=collected.checked_counts)
     match error:
         case None:
             pass
@@ -158,7 +158,9 @@ def compute_outcome(
         finding.waiver = finding.waiver or waivers.accept(control.id, finding, counts=finding.severity != ADVICE)
     outside_part = [finding for finding in findings if is_other(finding.object)]
     findings = [finding for finding in findings if not is_other(finding.object)]
-    outcome = Outcome(control, "pass", "; ".join(collected.notes), findings, checked_counts=aborted.checked_counts)
+    outcome = ControlOutcome(
+        control, "pass", "; ".join(collected.notes), findings, checked_counts=aborted.checked_counts
+    )
     outcome.outside_part, outcome.doubts = outside_part, doubts
     unread = snapshot.decode_problems() if snapshot is not None else []
     if outcome.open_findings:
@@ -206,10 +208,10 @@ def evaluate_control(
     fixtures: Mapping[str, Any],
     *,
     waivers: Waivers = NO_WAIVERS,
-) -> Outcome:
+) -> ControlOutcome:
     """Run a control on a snapshot without pytest. `fixtures` holds the control's arguments by name.
 
-    An error in the control is not raised, but returned in `Outcome.error`.
+    An error in the control is not raised, but returned in `ControlOutcome.error`.
     """
     parameters = inspect.signature(control.function).parameters
     expect = Expect() if "expect" in parameters else None
@@ -229,7 +231,7 @@ def evaluate_control(
     return outcome
 
 
-def format_findings(outcome: Outcome, limit: int = 20) -> str:
+def format_findings(outcome: ControlOutcome, limit: int = 20) -> str:
     """Return the first `limit` open findings and the remedy as text for pytest's output."""
     lines = [f"{outcome.control.id} {outcome.control.title}"]
     open_findings: Sequence[Finding] = outcome.open_findings

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from evenkeel.audit.advice import ADVICE
 from evenkeel.audit.expect import Finding
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.audit.waivers import Waivers
 from evenkeel.base.profile.baseline import Entry
 from evenkeel.base.result.cause_codes import CauseCode
@@ -52,7 +52,7 @@ class MatrixAudit:
     matrix: Matrix
     snapshot: Snapshot
     waivers: Waivers = field(default_factory=Waivers)
-    outcomes: Sequence[Outcome] = ()
+    outcomes: Sequence[ControlOutcome] = ()
     experiments: Sequence[Experiment] = ()
 
     @cached_property

@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.probe_summary import bare_reason, describe_probes
 from evenkeel.base.wording import printable
-from evenkeel.chaos.experiment.runner import Plan
+from evenkeel.chaos.experiment.runner import DryRun
 from evenkeel.chaos.faults import catalogue, experiment_file
 from evenkeel.chaos.result import Result, outage_text
 
@@ -49,7 +49,7 @@ def result_text(result: Result) -> str:
     return printable("\n".join(lines))
 
 
-def plan_text(plan: Plan) -> str:
+def plan_text(plan: DryRun) -> str:
     """Describe what an experiment would change, and why it would be refused."""
     lines = [
         f"{plan.fault} {plan.name}: would {plan.planned_action}"

@@ -101,13 +101,13 @@ def _write_run(settings: Settings, results: list[Experiment], state: State, code
     """Write run.json and the reports beside the histories."""
     from evenkeel.audit.header import profile_header
     from evenkeel.report import origin
-    from evenkeel.report.writer import Header, RunWriter
+    from evenkeel.report.writer import RunHeader, RunWriter
 
     cluster = settings.open_cluster()
     with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
         writer = RunWriter(Path(settings.run_directory), origin.collect())
         facts = {"name": cluster.name, "provider": cluster.provider}
-        writer.set_header(Header(facts, profile_header(settings.load_profile())))
+        writer.set_header(RunHeader(facts, profile_header(settings.load_profile())))
         writer.run.experiments = results
         writer.finish(state, code)
     print_stderr(f"Report: {writer.report_path}")

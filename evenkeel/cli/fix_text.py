@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
 from evenkeel.audit.fixing import candidates, verification, yaml_style
-from evenkeel.audit.fixing.model import Fix, FixKey, Subject
+from evenkeel.audit.fixing.model import EnvironmentObject, Fix, FixKey
 from evenkeel.audit.fixing.proposal import Proposal
 from evenkeel.audit.fixing.writing import KilledWrite
 from evenkeel.base.inputs.limits import FIX_SEARCH_S
@@ -58,7 +58,7 @@ def _section(title: str, entries: Iterable[str], bullet: str = "-") -> str:
     return "\n".join([title, *lines]) if lines else ""
 
 
-def _names(proposal: Proposal, subjects: Iterable[Subject]) -> str:
+def _names(proposal: Proposal, subjects: Iterable[EnvironmentObject]) -> str:
     """Return objects or services, with their environments if there are several."""
     environments: dict[str, list[str]] = defaultdict(list)
     for subject in subjects:
@@ -77,7 +77,7 @@ def _changes(proposal: Proposal) -> Iterator[str]:
 
 
 def _improvements(proposal: Proposal) -> Iterator[str]:
-    cells: dict[Subject, list[str]] = defaultdict(list)
+    cells: dict[EnvironmentObject, list[str]] = defaultdict(list)
     for improvement in verification.improvements(proposal.before, proposal.after):
         change = (
             f"{improvement.before.scenario.label} {format_cell(improvement.before)} → {format_cell(improvement.after)}"
@@ -86,8 +86,8 @@ def _improvements(proposal: Proposal) -> Iterator[str]:
             change = f"{improvement.before.scenario.label} fails only"
         if improvement.after.chain:
             change += f" with {improvement.after.chain[-1].rpartition('/')[2]}"
-        cells[Subject(improvement.environment, improvement.row.name)].append(change)
-    services: dict[tuple[str, ...], list[Subject]] = defaultdict(list)
+        cells[EnvironmentObject(improvement.environment, improvement.row.name)].append(change)
+    services: dict[tuple[str, ...], list[EnvironmentObject]] = defaultdict(list)
     for service, changes in cells.items():
         services[tuple(changes)].append(service)
     for same_changes, members in services.items():
@@ -96,9 +96,9 @@ def _improvements(proposal: Proposal) -> Iterator[str]:
 
 def prove_commands(proposal: Proposal) -> str:
     """Return the commands that measure the improved cells, one on a line, under a title; empty if there is none."""
-    by_service: dict[Subject, list[verification.Improvement]] = defaultdict(list)
+    by_service: dict[EnvironmentObject, list[verification.Improvement]] = defaultdict(list)
     for improvement in verification.improvements(proposal.before, proposal.after):
-        by_service[Subject(improvement.environment, improvement.row.name)].append(improvement)
+        by_service[EnvironmentObject(improvement.environment, improvement.row.name)].append(improvement)
     commands = (prove_command(cells[0].row, [improved.after for improved in cells]) for cells in by_service.values())
     return _section("To measure it after you have deployed", filter(None, dict.fromkeys(commands)), bullet=" ")
 
@@ -106,7 +106,7 @@ def prove_commands(proposal: Proposal) -> str:
 def _doubts(proposal: Proposal, *, has_version: bool) -> Iterator[str]:
     """Yield what the fixes assume, and a manifest does not show."""
     applied = proposal.fixes
-    scaled: dict[str, list[Subject]] = defaultdict(list)
+    scaled: dict[str, list[EnvironmentObject]] = defaultdict(list)
     for fix in (fix for fix in applied if adds_replicas(fix.patch)):
         if evidence := proposal.before[fix.environment].second_pod_evidence.get(fix.cause.object):
             scaled[evidence].append(fix.key.subject)
@@ -140,7 +140,7 @@ def question(proposal: Proposal, command: str) -> str:
 
 
 def _remaining(proposal: Proposal) -> Iterator[str]:
-    subjects: dict[tuple[str, str], list[Subject]] = defaultdict(list)
+    subjects: dict[tuple[str, str], list[EnvironmentObject]] = defaultdict(list)
     for name, audited in proposal.after.items():
         causes = list(candidates.open_causes(audited))
         held_back = {cause.object for cause in causes if candidates.is_held_back(cause, audited)}
@@ -148,7 +148,7 @@ def _remaining(proposal: Proposal) -> Iterator[str]:
             if cause.patch and cause.object in held_back:
                 continue  # it is tried again with the second pod
             if cause.object[:1].isupper():  # an object, unlike "the control plane", which no repository configures
-                subject = Subject(name, cause.object)
+                subject = EnvironmentObject(name, cause.object)
                 default = "the time ran out" if proposal.timed_out and cause.patch else ""
                 subjects[cause.remedy, proposal.rejected.get(FixKey(subject, cause.remedy), default)].append(subject)
     for (remedy, reason), members in sorted(subjects.items(), key=lambda entry: -len(entry[1])):
@@ -156,20 +156,20 @@ def _remaining(proposal: Proposal) -> Iterator[str]:
 
 
 def _gaps(proposal: Proposal) -> Iterator[str]:
-    subjects: dict[str, list[Subject]] = defaultdict(list)
+    subjects: dict[str, list[EnvironmentObject]] = defaultdict(list)
     for name, audited in proposal.after.items():
         snapshot = audited.environment.snapshot
         for gap in snapshot.gaps:
-            subjects[gap.reason].append(Subject(name, gap.name))
+            subjects[gap.reason].append(EnvironmentObject(name, gap.name))
         for problem in snapshot.problems:
-            subjects[problem.message].append(Subject(name, problem.file.rpartition("/")[2]))
+            subjects[problem.message].append(EnvironmentObject(name, problem.file.rpartition("/")[2]))
         matrix = audited.run.matrix
         if (
             matrix
             and not snapshot.gaps
             and (matrix.estimate_failed or (matrix.has_no_workload and len(proposal.after) == 1))
         ):
-            subjects[matrix.reason].append(Subject(name, "the failure matrix"))
+            subjects[matrix.reason].append(EnvironmentObject(name, "the failure matrix"))
     for reason, members in subjects.items():
         yield f"{_names(proposal, members)}: {reason}"
 

@@ -58,6 +58,6 @@ def init(
         policy=policy,
     )
     with gc_pause.paused(), exit_on_error(InputError, ProfileError, OSError):
-        subject = init_runner.Subject(source, reader, suites or ())
+        subject = init_runner.InitInput(source, reader, suites or ())
         lines = init_runner.prune(subject) if prune else init_runner.initialize(subject)
     typer.echo(wrap_to_terminal("\n".join(lines), hanging=2))

@@ -47,7 +47,7 @@ POLICY_CONTROL = "LCM-25"
 
 
 @dataclass
-class Subject:
+class InitInput:
     """The repository, snapshot or cluster that the command reads."""
 
     source: InputOptions
@@ -144,7 +144,7 @@ def _describe_unevaluated(audits: Sequence[baseline_runs.Audit]) -> str:
     return one_line(f"no service could be evaluated{f' in {names}' if names else ''}{cause}")
 
 
-def initialize(subject: Subject) -> list[str]:
+def initialize(subject: InitInput) -> list[str]:
     """Write the policy and the baseline, and return the lines to print. If the audit fails, no file is changed.
 
     An existing policy is kept, but may get a declaration of `environments` if it has none.
@@ -195,7 +195,7 @@ def initialize(subject: Subject) -> list[str]:
     ]
 
 
-def _with_declaration(subject: Subject) -> str:
+def _with_declaration(subject: InitInput) -> str:
     """Return the existing policy's text with `environments` appended, or an empty string to leave the policy as it is.
 
     A policy that is not directly in one of the audited paths is left alone, because it may describe more than those
@@ -217,7 +217,7 @@ def _with_declaration(subject: Subject) -> str:
     return extended
 
 
-def _undeclared_gaps(subject: Subject, audits: Sequence[baseline_runs.Audit]) -> list[str]:
+def _undeclared_gaps(subject: InitInput, audits: Sequence[baseline_runs.Audit]) -> list[str]:
     """Return a warning about files that may be deployed but can't be declared, such as a link out of the repository."""
     files = {os.path.realpath(gap.file) for audit in audits if audit.run.coverage for gap in audit.run.coverage.gaps}
     sources = (source for environment in subject.declarations.values() for source in environment.sources)
@@ -234,7 +234,7 @@ def _undeclared_gaps(subject: Subject, audits: Sequence[baseline_runs.Audit]) ->
     return [one_line(f"not declared, because it can't be rendered: {join_truncated(list(gaps), 5)}; {advice}")]
 
 
-def prune(subject: Subject) -> list[str]:
+def prune(subject: InitInput) -> list[str]:
     """Remove the entries that are fixed from the baseline, and return the lines to print.
 
     Raises:

@@ -62,7 +62,7 @@ def fault_lines(plan: Plan, name: str, prefix: str) -> list[str]:
     return lines
 
 
-def plan_text(plan: Plan, dry_runs: Sequence[runner.Plan], name: str, prefix: str) -> str:
+def plan_text(plan: Plan, dry_runs: Sequence[runner.DryRun], name: str, prefix: str) -> str:
     """Return the plan for the service or namespace `name`. `dry_runs` has one entry for each fault."""
     lines = fault_lines(plan, name, prefix)
     lines += [REPAIR_NOTE] if plan.faults else []

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 
 from evenkeel.audit.rehearsal.matrix import Comparison, Difference
-from evenkeel.audit.rehearsal.outcome import Outcome, Result
+from evenkeel.audit.rehearsal.outcome import RehearsedImpact, Result
 from evenkeel.audit.rehearsal.runner import Rehearsal
 from evenkeel.base.result.matrix import Basis, Effect
 from evenkeel.report.matrix import format_effect
@@ -59,7 +59,7 @@ def _result_lines(result: Result, rehearsal: Rehearsal) -> Iterator[str]:
     yield from (f"  {label}: {_names(names)}" for label, names in names_by_label.items() if names)
 
 
-def _outcomes(result: Result, rehearsal: Rehearsal) -> Mapping[str, Outcome]:
+def _outcomes(result: Result, rehearsal: Rehearsal) -> Mapping[str, RehearsedImpact]:
     """Return the outcomes of the Services, and of the workloads that no row of a Service covers."""
     served = {
         reference for row in rehearsal.estimate.rows if row.name in result.services for reference in row.workloads

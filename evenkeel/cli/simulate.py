@@ -18,7 +18,7 @@ from evenkeel.kube.snapshot import gc_pause
 
 if TYPE_CHECKING:
     from evenkeel.base.profile.node_pools import NodePool
-    from evenkeel.model.impact.prediction.targets import Request
+    from evenkeel.model.impact.prediction.targets import PredictionRequest
     from evenkeel.sources.model import Environment
 
 Drains = Annotated[
@@ -141,10 +141,10 @@ def _read_pool_settings(file: Path) -> dict[str, NodePool]:
 
 def _request(
     drains: Sequence[str], upgrades: Sequence[str], nodes: Sequence[str], zones: Sequence[str], *, spot: bool
-) -> Request:
+) -> PredictionRequest:
     """Return the one disruption that the options describe, or end the command with an error."""
     from evenkeel.base.result.matrix import Scenario
-    from evenkeel.model.impact.prediction.targets import Request
+    from evenkeel.model.impact.prediction.targets import PredictionRequest
 
     given = [
         *(("--drain", Scenario.DRAIN, text) for text in drains),
@@ -160,13 +160,13 @@ def _request(
         )
     [(option, scenario, text)] = given
     if spot:
-        return Request(scenario)
+        return PredictionRequest(scenario)
     # `kubectl get nodes -o name` prints one node/NAME on each line.
     words = ",".join(text.split())
     names = [name.removeprefix("node/") for name in options.split_list([words], option)]
     if (drains or nodes) and any(map(_SELECTOR_SYNTAX.search, names)):
-        return Request(scenario, selector=text)
-    return Request(scenario, names)
+        return PredictionRequest(scenario, selector=text)
+    return PredictionRequest(scenario, names)
 
 
 def _only_dump(environments: Sequence[Environment]) -> Environment:

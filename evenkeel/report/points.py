@@ -27,7 +27,7 @@ class Kind(StrEnum):
     FINDING = "finding"
 
 
-class Subject(Struct, frozen=True, order=True):
+class TrackedSubject(Struct, frozen=True, order=True):
     """The identity of a tracked result, which is stable across runs.
 
     Examples of `name` and `part`: `shop/cart` and `node`; `F-10 master-power-cut` and `api-write out`; `APP-01` and an
@@ -42,7 +42,7 @@ class Subject(Struct, frozen=True, order=True):
 class SubjectResult(Struct, frozen=True, kw_only=True):
     """The result for one subject in one run. `title` is for display; `budget_s` is the limit of a recovery time."""
 
-    subject: Subject
+    subject: TrackedSubject
     verdict: Verdict
     seconds: float | None = None
     budget_s: float | None = None
@@ -51,7 +51,7 @@ class SubjectResult(Struct, frozen=True, kw_only=True):
 
 def extract(run: Run) -> list[SubjectResult]:
     """Return the data points of a run, in order. Of several points for one subject, the worst is kept."""
-    by_subject: dict[Subject, SubjectResult] = {}
+    by_subject: dict[TrackedSubject, SubjectResult] = {}
     for point in (*_matrix_points(run), *_fault_points(run), *_weakness_points(run), *_control_points(run.controls)):
         previous = by_subject.get(point.subject)
         if previous is None or VERDICTS.index(point.verdict) < VERDICTS.index(previous.verdict):
@@ -61,8 +61,8 @@ def extract(run: Run) -> list[SubjectResult]:
 
 def merge(runs: Iterable[Sequence[SubjectResult]]) -> list[SubjectResult]:
     """Merge the points of several runs, given oldest first: the latest of each subject, with mean recovery times."""
-    by_subject: dict[Subject, SubjectResult] = {}
-    times: dict[Subject, list[float]] = defaultdict(list)
+    by_subject: dict[TrackedSubject, SubjectResult] = {}
+    times: dict[TrackedSubject, list[float]] = defaultdict(list)
     for run in runs:
         evaluated_controls = {
             p.subject.name for p in run if p.subject.kind is Kind.CONTROL and p.verdict is not Verdict.UNKNOWN
@@ -87,13 +87,13 @@ def _matrix_points(run: Run) -> Iterator[SubjectResult]:
     for row in run.matrix.rows:
         down = violation if row.down_reason else Verdict.PASS
         yield SubjectResult(
-            subject=Subject(Kind.SCENARIO, row.name, DOWN_NOW_SCENARIO),
+            subject=TrackedSubject(Kind.SCENARIO, row.name, DOWN_NOW_SCENARIO),
             verdict=Verdict.WAIVED if row.waived else down,
             title=row.down_reason,
         )
         for cell in row.cells:
             yield SubjectResult(
-                subject=Subject(Kind.SCENARIO, row.name, cell.scenario.value),
+                subject=TrackedSubject(Kind.SCENARIO, row.name, cell.scenario.value),
                 verdict=violation if cell.fails else _verdict_unless_failed(cell),
                 seconds=cell.seconds,
                 title=matrix.format_cell(cell),
@@ -112,11 +112,13 @@ def fault_name(experiment: Experiment) -> str:
 
 
 def _fault_points(run: Run) -> Iterator[SubjectResult]:
-    times: dict[Subject, list[float]] = defaultdict(list)
-    limits_s: dict[Subject, float | None] = {}
+    times: dict[TrackedSubject, list[float]] = defaultdict(list)
+    limits_s: dict[TrackedSubject, float | None] = {}
     for experiment in run.experiments:
         name = fault_name(experiment)
-        yield SubjectResult(subject=Subject(Kind.FAULT, name), verdict=experiment.verdict, title=experiment.title)
+        yield SubjectResult(
+            subject=TrackedSubject(Kind.FAULT, name), verdict=experiment.verdict, title=experiment.title
+        )
         if not experiment.proof.proven:
             continue  # the measurements cannot be attributed to an unverified fault
         if experiment.verdict is Verdict.WAIVED:
@@ -125,7 +127,7 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
             if timing.cut_short:
                 continue  # it shows when the fault was rolled back, not how long a recovery takes
             if kind != "step" and timing.seconds is not None and timing.verdict is not Verdict.UNKNOWN:
-                subject = Subject(Kind.RECOVERY, name, label)
+                subject = TrackedSubject(Kind.RECOVERY, name, label)
                 times[subject].append(timing.seconds)
                 limits_s[subject] = timing.budget_s
     for subject, seconds in times.items():
@@ -135,7 +137,9 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
 def _weakness_points(run: Run) -> Iterator[SubjectResult]:
     for weakness in run.plan.weaknesses if run.plan is not None else ():
         yield SubjectResult(
-            subject=Subject(Kind.FINDING, weakness.kind.value, f"{weakness.workload} {weakness.dependency}".strip()),
+            subject=TrackedSubject(
+                Kind.FINDING, weakness.kind.value, f"{weakness.workload} {weakness.dependency}".strip()
+            ),
             verdict=Verdict.WAIVED if weakness.accepted_by else Verdict.FAIL,
             title=weakness.evidence,
         )
@@ -143,7 +147,9 @@ def _weakness_points(run: Run) -> Iterator[SubjectResult]:
 
 def _control_points(controls: Iterable[Control]) -> Iterator[SubjectResult]:
     for control in controls:
-        yield SubjectResult(subject=Subject(Kind.CONTROL, control.id), verdict=control.verdict, title=control.title)
+        yield SubjectResult(
+            subject=TrackedSubject(Kind.CONTROL, control.id), verdict=control.verdict, title=control.title
+        )
         if control.verdict is Verdict.UNKNOWN:
             continue
         for finding in control.findings:
@@ -155,8 +161,8 @@ def _control_points(controls: Iterable[Control]) -> Iterator[SubjectResult]:
                 )
 
 
-def _finding_subject(control: Control, finding: Finding) -> Subject:
-    return Subject(Kind.FINDING, control.id, f"{finding.object} {finding.path}".strip())
+def _finding_subject(control: Control, finding: Finding) -> TrackedSubject:
+    return TrackedSubject(Kind.FINDING, control.id, f"{finding.object} {finding.path}".strip())
 
 
 class WaiverSummary(Struct, frozen=True, order=True, kw_only=True):
@@ -186,11 +192,13 @@ def waivers(run: Run) -> list[WaiverSummary]:
     )
 
 
-def owners(run: Run) -> dict[Subject, str]:
+def owners(run: Run) -> dict[TrackedSubject, str]:
     """Return the owner of each finding and matrix cell, according to the objects' labels and annotations."""
     by_subject = {
         _finding_subject(control, finding): finding.owner for control in run.controls for finding in control.findings
     }
     for row in run.matrix.rows if run.matrix else ():
-        by_subject |= {Subject(Kind.SCENARIO, row.name, part): row.owner for part in (DOWN_NOW_SCENARIO, *Scenario)}
+        by_subject |= {
+            TrackedSubject(Kind.SCENARIO, row.name, part): row.owner for part in (DOWN_NOW_SCENARIO, *Scenario)
+        }
     return by_subject

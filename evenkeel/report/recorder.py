@@ -36,7 +36,7 @@ from evenkeel.base.result.verdict import decide, summarize
 from evenkeel.base.wording import relative_path
 from evenkeel.report import failed_tests, origin, runs
 from evenkeel.report.stash import COVERAGE_KEY, HEADER_KEY, MATRIX_KEY, ORIGIN_KEY
-from evenkeel.report.writer import Header, RunWriter
+from evenkeel.report.writer import RunHeader, RunWriter
 
 CONTROL_PROPERTY = "evenkeel.control"
 MEASUREMENT_PROPERTIES: dict[str, type[Experiment] | type[Load]] = {
@@ -288,7 +288,7 @@ class Recorder:
         self.run.loads = [result for result in self.measurements.values() if isinstance(result, Load)]
         self.run.matrix = self.config.stash.get(MATRIX_KEY, None)
         self.run.coverage = self.config.stash.get(COVERAGE_KEY, None)
-        self.writer.set_header(self.config.stash.get(HEADER_KEY, Header()))
+        self.writer.set_header(self.config.stash.get(HEADER_KEY, RunHeader()))
         summarize(self.run)
 
     def _convert_result(self, result: Any, kind: type[T]) -> T:

@@ -7,9 +7,9 @@ import pytest
 from evenkeel.base.result.coverage import Coverage
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.result.model import Origin
-from evenkeel.report.writer import Header
+from evenkeel.report.writer import RunHeader
 
-HEADER_KEY = pytest.StashKey[Header]()
+HEADER_KEY = pytest.StashKey[RunHeader]()
 MATRIX_KEY = pytest.StashKey[Matrix]()
 COVERAGE_KEY = pytest.StashKey[Coverage]()
 ORIGIN_KEY = pytest.StashKey[Origin]()

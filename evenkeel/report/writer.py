@@ -19,7 +19,7 @@ from evenkeel.report import changes, runs
 
 
 @dataclass(frozen=True)
-class Header:
+class RunHeader:
     """The `cluster`, `profile` and `problems` of a run, as plain values that are not yet validated."""
 
     cluster: Mapping[str, Any] = field(default_factory=dict)
@@ -64,7 +64,7 @@ class RunWriter:
         if message not in self.errors:
             self.errors.append(message)
 
-    def set_header(self, header: Header) -> None:
+    def set_header(self, header: RunHeader) -> None:
         """Record what the run evaluates. A header that does not match the schema becomes one of `errors`."""
         try:
             self.run.cluster = msgspec.convert(header.cluster, Cluster)

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from evenkeel.audit.control import Control
 from evenkeel.audit.expect import Finding
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.base import profile as profiles
 from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.snapshot.snapshot import Snapshot
@@ -21,7 +21,7 @@ def snapshot(example: str) -> Snapshot:
     return manifests.read([EXAMPLES / example])
 
 
-def evaluate(example: str, control: Control, profile: str = "kubeadm") -> Outcome:
+def evaluate(example: str, control: Control, profile: str = "kubeadm") -> ControlOutcome:
     return evaluate_alone(control, snapshot(example), profiles.load(profile))
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
@@ -14,7 +14,7 @@ from tests.chaos.recovery import seen_failing
 
 def evaluate_recovery(
     control: str, run_settings: Settings, workloads: Sequence[Any] = ()
-) -> tuple[Outcome, list[Result]]:
+) -> tuple[ControlOutcome, list[Result]]:
     """Return the control's outcome and the result of each experiment."""
     results: list[Result] = []
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
 from evenkeel.lab.lab import Lab
@@ -17,7 +17,7 @@ from tests.lab.recovery_controls import evaluate_recovery
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="load")]
 
 
-def failing(lab: Lab, folder: Path, **app: str) -> tuple[Outcome, list[Result]]:
+def failing(lab: Lab, folder: Path, **app: str) -> tuple[ControlOutcome, list[Result]]:
     """The control's verdict, and what was measured for each target."""
     run_settings = runner.settings_for(lab, allow_disruption=True, run_directory=str(folder), **app)
     try:

@@ -15,7 +15,7 @@ from datetime import UTC, datetime
 import msgspec
 import pytest
 
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.base import profile as profiles
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result
@@ -105,7 +105,7 @@ def disturbed_result(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iter
         runner.clean_up(settings)
 
 
-def evaluate_recovery(control: str, result: Result) -> Outcome:
+def evaluate_recovery(control: str, result: Result) -> ControlOutcome:
     def never(name: str, target: str = "") -> Result:
         pytest.fail(f"{control} runs {name} itself")
 

@@ -14,7 +14,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove import estimation
 from evenkeel.chaos.prove.dependency_observation import observe_cluster
 from evenkeel.chaos.prove.scope import Scope
-from evenkeel.chaos.prove.traffic import Traffic
+from evenkeel.chaos.prove.traffic import PlanTraffic
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import store
 from tests.lab.example import kubectl
@@ -52,7 +52,7 @@ def test_every_call_of_the_store_is_observed_and_no_other(lab: Lab, tmp_path: Pa
         run_directory=str(tmp_path),
     )
     with installed_system(lab, "store"):
-        traffic = Traffic(settings, estimation.estimate(settings, Scope(namespaces=["store"])).application)
+        traffic = PlanTraffic(settings, estimation.estimate(settings, Scope(namespaces=["store"])).application)
         try:
             traffic.start()
             observations = observe_cluster(settings)

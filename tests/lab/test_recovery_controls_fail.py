@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.lab.lab import Lab
@@ -36,7 +36,7 @@ def settings(
     )
 
 
-def evaluate_recovery(control: str, run_settings: Settings) -> Outcome:
+def evaluate_recovery(control: str, run_settings: Settings) -> ControlOutcome:
     """By the control itself, which breaks what it always breaks."""
 
     return recovery_controls.evaluate_recovery(control, run_settings)[0]

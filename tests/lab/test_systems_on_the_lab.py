@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.chaos.checks import acknowledged_writes
 from evenkeel.chaos.clients.data.workload import DataWorkload
@@ -29,7 +29,7 @@ from tests.lab.reference_systems import installed_system
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="stateful")]
 
 
-def broken(lab: Lab, name: str, folder: Path, control: str = "REC-27") -> tuple[Outcome, list[Result]]:
+def broken(lab: Lab, name: str, folder: Path, control: str = "REC-27") -> tuple[ControlOutcome, list[Result]]:
     """The control's verdict on a system that it breaks, and what was measured."""
     run_settings = runner.settings_for(lab, allow_disruption=True, accept_outage=True, run_directory=str(folder))
     there = SimpleNamespace(pod_labels={LABEL: name})

@@ -8,13 +8,13 @@ import pytest
 
 from evenkeel.base.result.model import Origin, State
 from evenkeel.report import formats, runs
-from evenkeel.report.writer import Header, RunWriter
+from evenkeel.report.writer import RunHeader, RunWriter
 
 
 def finished(directory: Path, started: str, cluster: str = "prod") -> RunWriter:
     writer = RunWriter(directory, Origin())
     writer.run.started = started
-    writer.set_header(Header({"name": cluster, "provider": "kubeconfig"}))
+    writer.set_header(RunHeader({"name": cluster, "provider": "kubeconfig"}))
     writer.finish(State.FINISHED, 0)
     return writer
 

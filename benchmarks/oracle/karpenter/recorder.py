@@ -14,7 +14,7 @@ from benchmarks.oracle.karpenter.generator import DO_NOT_DISRUPT, NAMESPACE, SLO
 from benchmarks.oracle.karpenter.recording import Observation, Rotation, Rotations, Trigger
 from benchmarks.oracle.karpenter.trials import Nodes, Trial, trials
 from benchmarks.oracle.recorder import progress
-from benchmarks.oracle.recording import Outcome, Recording, Run
+from benchmarks.oracle.recording import ObservedImpact, Recording, Run
 from benchmarks.oracle.workload import WORKLOAD_LABEL, Manifest
 from evenkeel.audit.rehearsal import karpenter, kubelets
 from evenkeel.audit.rehearsal.api import path
@@ -113,7 +113,7 @@ def _grouped(pairs: Iterable[tuple[str, str]]) -> dict[str, Nodes]:
     return groups
 
 
-def _rotate(plane: ControlPlane, cluster: Cluster, trial: Trial) -> tuple[Rotation, dict[str, Outcome]]:
+def _rotate(plane: ControlPlane, cluster: Cluster, trial: Trial) -> tuple[Rotation, dict[str, ObservedImpact]]:
     old_nodes = set(trial.order) or {node.name for node in plane.state.list(Node)}
     follower = Follower()
     with plane.state.lock:
@@ -133,10 +133,10 @@ def _rotate(plane: ControlPlane, cluster: Cluster, trial: Trial) -> tuple[Rotati
     with plane.state.lock:
         plane.state.pod_listener = None
         down = follower.finish(time.monotonic())
-    outcomes = {service: Outcome(Effect.OUT) for service, seen in follower.services.items() if seen.outages}
+    outcomes = {service: ObservedImpact(Effect.OUT) for service, seen in follower.services.items() if seen.outages}
     if finished:
         outcomes |= _blockers(plane, _remaining(plane, old_nodes)) if trial.trigger is Trigger.DRIFT else {}
-        outcomes |= dict.fromkeys(down, Outcome(Effect.STUCK, "no pod became Ready again"))
+        outcomes |= dict.fromkeys(down, ObservedImpact(Effect.STUCK, "no pod became Ready again"))
     rotation = Rotation(
         trigger=trial.trigger,
         node_start_s=trial.node_start_s,
@@ -227,10 +227,10 @@ def _expire(plane: ControlPlane, pools: Collection[str]) -> None:
         plane.api.request("PATCH", path("NodeClaim", name=claim["name"]), {"spec": {"expireAfter": f"{life_s}s"}})
 
 
-def _blockers(plane: ControlPlane, nodes: Collection[str]) -> dict[str, Outcome]:
+def _blockers(plane: ControlPlane, nodes: Collection[str]) -> dict[str, ObservedImpact]:
     """Return the services whose pods keep Karpenter from removing these nodes."""
     reasons = ((pod, karpenter.refusal(plane, pod)) for pod in _staying(plane.state.list(Pod), nodes))
-    return {_service_of(pod): Outcome(Effect.STUCK, reason) for pod, reason in reasons if reason}
+    return {_service_of(pod): ObservedImpact(Effect.STUCK, reason) for pod, reason in reasons if reason}
 
 
 def _staying(pods: Collection[Pod], nodes: Collection[str]) -> list[Pod]:

@@ -62,7 +62,7 @@ State = Mapping[str, Audited]
 
 
 @dataclass(frozen=True)
-class Subject:
+class EnvironmentObject:
     """An object of one environment. Its fixes are judged together, because they may help only together."""
 
     environment: str
@@ -73,7 +73,7 @@ class Subject:
 class FixKey:
     """Identifies a fix across renders."""
 
-    subject: Subject
+    subject: EnvironmentObject
     remedy: str
 
 
@@ -94,4 +94,4 @@ class Fix:
     @property
     def key(self) -> FixKey:
         """What stays the same when the repository is rendered again."""
-        return FixKey(Subject(self.environment, self.cause.object), self.cause.remedy)
+        return FixKey(EnvironmentObject(self.environment, self.cause.object), self.cause.remedy)

@@ -17,7 +17,7 @@ from evenkeel.audit.fixing import candidates, verification
 from evenkeel.audit.fixing.draft import Draft
 from evenkeel.audit.fixing.evaluation import Evaluator
 from evenkeel.audit.fixing.helm_proof import ValuesFinder
-from evenkeel.audit.fixing.model import EditError, Fix, FixKey, State, Subject, TemplateError
+from evenkeel.audit.fixing.model import EditError, EnvironmentObject, Fix, FixKey, State, TemplateError
 from evenkeel.audit.fixing.placement import Editor, Received, helm_layer
 from evenkeel.audit.fixing.verification import Regression
 from evenkeel.audit.fixing.workspace import Workspace
@@ -104,7 +104,7 @@ class Search:
     def _elapsed_s(self) -> float:
         return time.monotonic() - self._started_s
 
-    def _promising(self, trial: _Trial, blamed: Collection[Subject]) -> list[Subject]:
+    def _promising(self, trial: _Trial, blamed: Collection[EnvironmentObject]) -> list[EnvironmentObject]:
         """Return the objects whose fixes improved something in a rejected trial, and are not blamed for its failure."""
         improved = {
             subject
@@ -114,7 +114,7 @@ class Search:
         edited = dict.fromkeys(key.subject for key in trial.files)
         return [subject for subject in edited if subject in improved and subject not in blamed]
 
-    def _settle(self, subjects: Sequence[Subject]) -> None:
+    def _settle(self, subjects: Sequence[EnvironmentObject]) -> None:
         """Accept the fixes of these objects that pass the comparison, and record why the others don't."""
         while self._has_time():
             checkpoint = self.workspace.edits
@@ -153,7 +153,7 @@ class Search:
         """Return the fixes to leave out in the next trial, with the reasons, or None if there is no suspect."""
         edited = {key.subject for key in trial.files}
         regressions = list(verification.regressions(self.state, trial.state))
-        blamed: dict[Subject, Regression] = {}
+        blamed: dict[EnvironmentObject, Regression] = {}
         for regression in regressions:
             for suspect in edited if len(edited) == 1 else edited & regression.suspects:
                 blamed.setdefault(suspect, regression)
@@ -167,7 +167,7 @@ class Search:
             )
         return dict(self._culprit(trial, subject, regression) for subject, regression in blamed.items())
 
-    def _culprit(self, trial: _Trial, subject: Subject, regression: Regression) -> tuple[FixKey, str]:
+    def _culprit(self, trial: _Trial, subject: EnvironmentObject, regression: Regression) -> tuple[FixKey, str]:
         """Return the fix that added a faulty object, or else the one that the later fixes of the subject build on."""
         fixes = [fix for fix in trial.fixes if fix.key.subject == subject]
         culprit = next((fix for fix in fixes if fix.patch.new and regression.in_new_object), fixes[0])
@@ -177,7 +177,7 @@ class Search:
         reason = place + regression.message
         return culprit.key, f"{obstacles[0]}, and without that, {reason}" if obstacles else reason
 
-    def _apply_all(self, subjects: Collection[Subject]) -> _Trial:
+    def _apply_all(self, subjects: Collection[EnvironmentObject]) -> _Trial:
         """Write fixes and evaluate, until no new one turns up."""
         trial = _Trial(self.state)
         while True:

@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 
 from evenkeel.audit.fixing import candidates
-from evenkeel.audit.fixing.model import Audited, State, Subject
+from evenkeel.audit.fixing.model import Audited, EnvironmentObject, State
 from evenkeel.base.result.cause_codes import TERMINATION_RACES
 from evenkeel.base.result.cell_comparison import Direction, compare
 from evenkeel.base.result.matrix import Cell, Effect, Row
@@ -26,7 +26,7 @@ class Regression:
 
     message: str
     environment: str = ""
-    suspects: frozenset[Subject] = frozenset()
+    suspects: frozenset[EnvironmentObject] = frozenset()
     in_new_object: bool = False
 
 
@@ -44,10 +44,10 @@ class Improvement:
     hidden: bool = False
 
     @property
-    def subjects(self) -> set[Subject]:
+    def subjects(self) -> set[EnvironmentObject]:
         """The objects whose fixes may be the reason."""
         references = [*self.row.workloads, *(cause.object for cause in self.before.causes)]
-        return {Subject(self.environment, reference) for reference in references}
+        return {EnvironmentObject(self.environment, reference) for reference in references}
 
 
 def improvements(before: State, after: State) -> Iterator[Improvement]:
@@ -75,7 +75,9 @@ def regressions(before: State, after: State) -> Iterator[Regression]:
         for check in (_new_gaps, _new_duplicate_keys, _harms, _new_findings, _unwanted_changes):
             for message, references in check(old, after[name]):
                 is_new = bool(references) and references[0] not in old.documents and check is _new_findings
-                yield Regression(message, name, frozenset(Subject(name, reference) for reference in references), is_new)
+                yield Regression(
+                    message, name, frozenset(EnvironmentObject(name, reference) for reference in references), is_new
+                )
 
 
 def is_changed(before: Audited, after: Audited) -> bool:

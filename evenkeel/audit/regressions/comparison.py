@@ -133,14 +133,14 @@ def with_former_sources(
     remedy = "move the source as a whole, or add the new one in a pull request of its own"
     condition = f", if it is still deployed from {old.environment.rendered_from} alone"
 
-    def extended(one: EnvironmentComparison) -> EnvironmentComparison:
-        known = {difference.subject for difference in one.differences if difference.fails}
+    def extended(original: EnvironmentComparison) -> EnvironmentComparison:
+        known = {difference.subject for difference in original.differences if difference.fails}
         added = [
             replace(failure, message=failure.message + condition, remedy=remedy)
             for failure in failures
             if failure.subject not in known
         ]
-        return replace(one, differences=[*added, *one.differences])
+        return replace(original, differences=[*added, *original.differences])
 
     own = next(
         (comparison for comparison in comparisons if former.name == (comparison.base_name or comparison.name)), None

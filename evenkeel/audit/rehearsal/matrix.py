@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from evenkeel.audit.rehearsal.copying import workload_reference
-from evenkeel.audit.rehearsal.outcome import Disruption, Need, Outcome, Result
+from evenkeel.audit.rehearsal.outcome import Disruption, Need, RehearsedImpact, Result
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import (
     Basis,
@@ -33,7 +33,7 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import Snapshot
 
 _NODE_FAILURES = (Scenario.NODE, Scenario.ZONE, Scenario.SPOT)
-Observation = tuple[Disruption, Outcome]
+Observation = tuple[Disruption, RehearsedImpact]
 
 
 @dataclass(frozen=True)
@@ -43,7 +43,7 @@ class Difference:
     row: str
     estimate: Cell
     disruption: Disruption
-    outcome: Outcome
+    outcome: RehearsedImpact
 
 
 @dataclass
@@ -116,7 +116,7 @@ class _Source:
             return labels.issuperset(f"Zone {self._nodes[node].zone}" for node in nodes if self._nodes[node].zone)
         return labels.issuperset(f"Node {node}" for node in nodes)
 
-    def may_resolve(self, disruption: Disruption, outcome: Outcome) -> bool:
+    def may_resolve(self, disruption: Disruption, outcome: RehearsedImpact) -> bool:
         """Return whether the source's cloud may end what is stuck in the copy. It upgrades by adding nodes."""
         adds_nodes = disruption.scenario is Scenario.UPGRADE and bool(self._provided)
         return (
@@ -187,11 +187,13 @@ def _worst(observations: Sequence[Observation]) -> Observation:
     return max(observations, key=lambda observation: observation[1].severity)
 
 
-def _without_lasting_effect(outcome: Outcome) -> Outcome:
+def _without_lasting_effect(outcome: RehearsedImpact) -> RehearsedImpact:
     return replace(outcome, effect=Effect.OUT if outcome.interrupted else Effect.OK, blocked=False)
 
 
-def _refuted(row: Row, cell: Cell, disruption: Disruption, outcome: Outcome, observations: list[Observation]) -> Cell:
+def _refuted(
+    row: Row, cell: Cell, disruption: Disruption, outcome: RehearsedImpact, observations: list[Observation]
+) -> Cell:
     """Return the cell of an outcome that is worse than estimated. It has no duration, because none was measured."""
     by_target = cell.by_target
     if by_target is not None:
@@ -216,7 +218,7 @@ def _refuted(row: Row, cell: Cell, disruption: Disruption, outcome: Outcome, obs
     )
 
 
-def _cause(row: Row, disruption: Disruption, outcome: Outcome) -> Cause:
+def _cause(row: Row, disruption: Disruption, outcome: RehearsedImpact) -> Cause:
     effect = "lost some of its Ready pods" if outcome.effect is Effect.PART else "lost all of its Ready pods"
     what = f"in the rehearsal with {disruption.label}: {outcome.reason}" if outcome.reason else ""
     return Cause(

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from evenkeel.audit.rehearsal.explanations import Explanation, explain_missing_pods
-from evenkeel.audit.rehearsal.outcome import Outcome
+from evenkeel.audit.rehearsal.outcome import RehearsedImpact
 from evenkeel.audit.rehearsal.state import ClusterState
 from evenkeel.base.result.matrix import Effect
 from evenkeel.kube.objects.networking import Service
@@ -76,7 +76,7 @@ class Observer:
                 if workload in backends.workloads:
                     backends.blocked_by = _explain(backends, explanations, reason)
 
-    def finish(self) -> tuple[dict[str, Outcome], dict[str, Outcome]]:
+    def finish(self) -> tuple[dict[str, RehearsedImpact], dict[str, RehearsedImpact]]:
         """Stop observing, and return the outcomes by Service and by workload."""
         with self._state.lock:
             self._state.pod_listener = None
@@ -123,7 +123,7 @@ def _explain(backends: _Backends, explanations: Mapping[str, Explanation], reaso
     return explanation._replace(text="; ".join(filter(None, (reason.rstrip("."), explanation.text))))
 
 
-def _outcome(backends: _Backends, explanation: Explanation) -> Outcome:
+def _outcome(backends: _Backends, explanation: Explanation) -> RehearsedImpact:
     down = bool(backends.ready_before) and not backends.ready
     if down or backends.blocked_by is not None:
         effect = Effect.STUCK
@@ -131,7 +131,7 @@ def _outcome(backends: _Backends, explanation: Explanation) -> Outcome:
         effect = Effect.OUT
     else:
         effect = Effect.PART if backends.lost else Effect.OK
-    return Outcome(
+    return RehearsedImpact(
         effect=effect,
         blocked=effect is Effect.STUCK and not down,
         interrupted=backends.interrupted,

@@ -50,7 +50,7 @@ class Need(StrEnum):
     NODE_DELETION = "node-deletion"
 
 
-class Outcome(Struct, frozen=True, kw_only=True, omit_defaults=True):
+class RehearsedImpact(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What one disruption did to a Service or a workload.
 
     - `stuck`: in the end no pod is Ready; or, with `blocked`, some are, but its pods hold up the drain or the rollout.
@@ -77,7 +77,7 @@ class Result(Struct, frozen=True, kw_only=True):
     """The outcomes of one disruption. Whatever had no Ready pod before it is omitted, unless it is blocked."""
 
     disruption: Disruption
-    services: dict[str, Outcome]  # by `namespace/name`
-    workloads: dict[str, Outcome]  # by top-level owner, such as `Deployment shop/web`
+    services: dict[str, RehearsedImpact]  # by `namespace/name`
+    workloads: dict[str, RehearsedImpact]  # by top-level owner, such as `Deployment shop/web`
     nodes_left: Sequence[str] = ()  # the targets that an upgrade has not replaced
     seconds: float = 0.0  # how long the rehearsal took; it says nothing about a real cluster

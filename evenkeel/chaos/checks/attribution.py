@@ -16,7 +16,7 @@ NEARBY_S = 30.0  # a change that is further from an outage does not explain it
 WATCH_DELAY_S = 2.0  # the events of nodes and of pods arrive on different connections
 
 
-class Kind(StrEnum):
+class DisruptionKind(StrEnum):
     """A kind of disruption. The value is the name of its experiment."""
 
     DRAIN = "node-drain"
@@ -30,16 +30,20 @@ class Kind(StrEnum):
     @property
     def scenarios(self) -> list[Scenario]:
         """The scenarios of the failure matrix that this kind of disruption is a case of, the closest first."""
-        if self in (Kind.DRAIN, Kind.REPLACEMENT):
+        if self in (DisruptionKind.DRAIN, DisruptionKind.REPLACEMENT):
             return [Scenario.DRAIN, Scenario.UPGRADE]
-        return [{Kind.NODE_FAILURE: Scenario.NODE, Kind.ROLLOUT: Scenario.ROLLOUT}.get(self, Scenario.POD)]
+        return [
+            {DisruptionKind.NODE_FAILURE: Scenario.NODE, DisruptionKind.ROLLOUT: Scenario.ROLLOUT}.get(
+                self, Scenario.POD
+            )
+        ]
 
 
 @dataclass(eq=False)
 class Disruption:
     """One event in the cluster, with the pods that it took out of service."""
 
-    kind: Kind
+    kind: DisruptionKind
     target: str  # such as "Node a"
     start: float
     episode: NodeEpisode | None = None
@@ -63,7 +67,7 @@ class Disruption:
         losses = [loss for loss in self.losses if loss.service == service]
         if any(loss.began.at - loss.began.since > SETTLE_S for loss in losses):
             return False
-        if self.kind is Kind.ROLLOUT:
+        if self.kind is DisruptionKind.ROLLOUT:
             return any(loss.last_of_revision for loss in losses)
         return Scenario.DRAIN in self.kind.scenarios and any(loss.last_on_node and loss.deleted for loss in losses)
 
@@ -80,11 +84,11 @@ def find_disruptions(
     by_node: dict[str, list[Disruption]] = defaultdict(list)
     for episode in episodes:
         if not episode.planned:
-            kind = Kind.NODE_FAILURE
+            kind = DisruptionKind.NODE_FAILURE
         elif episode.deleted:
-            kind = Kind.REPLACEMENT
+            kind = DisruptionKind.REPLACEMENT
         else:
-            kind = Kind.DRAIN
+            kind = DisruptionKind.DRAIN
         lead_s = 0.0 if episode.planned else detection_s + SETTLE_S
         by_node[episode.node].append(Disruption(kind, f"Node {episode.node}", episode.began.since, episode, lead_s))
     others: dict[tuple[str, ...], Disruption] = {}
@@ -94,14 +98,14 @@ def find_disruptions(
         if disruption is None:
             if _is_rollout(loss):
                 workload = f"{loss.pod.partition('/')[0]}/{loss.owner}"
-                kind, target, instance = Kind.ROLLOUT, workload, loss.revision
+                kind, target, instance = DisruptionKind.ROLLOUT, workload, loss.revision
             else:
                 if loss.evicted:
-                    kind = Kind.EVICTION
+                    kind = DisruptionKind.EVICTION
                 elif loss.deleted:
-                    kind = Kind.DELETION
+                    kind = DisruptionKind.DELETION
                 else:
-                    kind = Kind.UNREADY
+                    kind = DisruptionKind.UNREADY
                 target, instance = f"Pod {loss.pod} on {loss.node}", loss.uid
             disruption = others.setdefault((kind, target, instance), Disruption(kind, target, loss.began.since))
         disruption.losses.append(loss)

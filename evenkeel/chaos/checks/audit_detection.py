@@ -10,7 +10,7 @@ import msgspec
 
 from evenkeel.audit import catalogue, verdict
 from evenkeel.audit.fixtures import fixture_values
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.result import UNKNOWN, Check, checked
@@ -74,7 +74,7 @@ def check(
 
 def _evaluate_control(
     cluster: Cluster, profile: Profile, control: str, kinds: Collection[type[Object]] | None
-) -> tuple[Outcome, frozenset[type[Object]]]:
+) -> tuple[ControlOutcome, frozenset[type[Object]]]:
     """Return the control's outcome on the live cluster, and the kinds that it read."""
     client = connect(cluster)
     snapshot = live.read(client, discovery.read_facts(cluster, client), kinds=kinds)
@@ -82,7 +82,7 @@ def _evaluate_control(
     return outcome, snapshot.kinds_read
 
 
-def evaluate(outcome: Outcome, about: str, when: str = DURING_FAULT, before: Collection[str] = ()) -> Check:
+def evaluate(outcome: ControlOutcome, about: str, when: str = DURING_FAULT, before: Collection[str] = ()) -> Check:
     """Return a check that passes if `outcome` has a finding about the object `about` that is not in `before`."""
     control = outcome.control
     name = f"{_CHECK_PREFIXES[when]}-{control.id}"
@@ -96,6 +96,6 @@ def evaluate(outcome: Outcome, about: str, when: str = DURING_FAULT, before: Col
     return checked(name, False, f"{control.id} ({control.title}) found nothing {qualifier}about {about} {when}")
 
 
-def _finding_texts(outcome: Outcome) -> dict[str, str]:
+def _finding_texts(outcome: ControlOutcome) -> dict[str, str]:
     """Map the text of each finding to the object that it is about."""
     return {f"{finding.object}: {finding.message}": finding.object for finding in outcome.findings}

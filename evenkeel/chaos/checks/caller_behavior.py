@@ -10,7 +10,7 @@ import msgspec
 
 from evenkeel.base.result.dependency_outcomes import Recovery, Response
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.served import Sent
 
 MIN_FAILURES = 3  # fewer, or a smaller share, may have another cause
@@ -25,7 +25,7 @@ STILL_FAILING_S = 5.0
 PROBE_ADVICE = "add a request that uses the dependency to the profile: `probes: {NAMESPACE/SERVICE: [{path: /cart}]}`"
 
 
-class Series(NamedTuple):
+class ProbeSamples(NamedTuple):
     """The conclusive samples of one probe from one prober, in order of schedule."""
 
     target: Target
@@ -51,7 +51,7 @@ class Periods(msgspec.Struct, frozen=True, kw_only=True):
     ended: float
 
 
-def response(all_series: Sequence[Series], periods: Periods, *, starved: bool = False) -> tuple[Response, str]:
+def response(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: bool = False) -> tuple[Response, str]:
     """Return how the caller responded, and the evidence.
 
     Any probe can show a failure, but only a functional one can show that there was none. `starved` says that other
@@ -76,7 +76,7 @@ def response(all_series: Sequence[Series], periods: Periods, *, starved: bool = 
     return _latency(functional, periods)
 
 
-def recovery(all_series: Sequence[Series], rolled_back: float, *, waited: bool) -> tuple[Recovery, str]:
+def recovery(all_series: Sequence[ProbeSamples], rolled_back: float, *, waited: bool) -> tuple[Recovery, str]:
     """Return whether the caller's probes succeeded again in the end, and the evidence.
 
     `waited` says that the caller was given all the time that it is allowed.
@@ -98,14 +98,14 @@ def recovery(all_series: Sequence[Series], rolled_back: float, *, waited: bool) 
     return Recovery.YES, ""
 
 
-def _hang(all_series: Sequence[Series], periods: Periods) -> str:
+def _hang(all_series: Sequence[ProbeSamples], periods: Periods) -> str:
     """Return the evidence that requests got no response within the long timeout, or an empty string."""
     for series in all_series:
         if series.target.kind != LONG_TIMEOUT:
             continue
         request = series.target.request
         samples = series.between(periods.injected, periods.ended)
-        if any(sample.outcome is Outcome.TIMEOUT for sample in samples):
+        if any(sample.outcome is ProbeOutcome.TIMEOUT for sample in samples):
             return f"{request} got no response within {series.target.timeout_s:g} s"
         # A caller that begins to hang later, as when a cache expires, is released before that timeout.
         release = min(periods.released, periods.ended)
@@ -116,7 +116,7 @@ def _hang(all_series: Sequence[Series], periods: Periods) -> str:
     return ""
 
 
-def _failure(all_series: Sequence[Series], periods: Periods, *, starved: bool) -> tuple[Response, str]:
+def _failure(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: bool) -> tuple[Response, str]:
     """Return `FAILS` or `UNKNOWN` with the evidence, judged by the probe with the largest share of failures.
 
     The result is unknown if there are too few failures, if a starved machine may explain them, or if requests timed out
@@ -132,12 +132,12 @@ def _failure(all_series: Sequence[Series], periods: Periods, *, starved: bool) -
     target, sent, failed = max(counted, key=severity)
     typical_failure = max(failed, key=lambda sample: sum(other.outcome is sample.outcome for other in failed))
     reason = typical_failure.error
-    if typical_failure.outcome is Outcome.TIMEOUT:
+    if typical_failure.outcome is ProbeOutcome.TIMEOUT:
         reason = f"later than the probe's timeout of {target.timeout_s:g} s"
     evidence = f"{len(failed)} of {len(sent)} requests {target.request} failed ({reason})"
     if len(failed) < max(MIN_FAILURES, MIN_FAILED_SHARE * len(sent)):
         return Response.UNKNOWN, f"{evidence}: too few to blame on the fault"
-    timeouts = [sample.outcome is Outcome.TIMEOUT for _, _, samples in counted for sample in samples]
+    timeouts = [sample.outcome is ProbeOutcome.TIMEOUT for _, _, samples in counted for sample in samples]
     if starved and timeouts.count(False) < MIN_FAILURES:
         return Response.UNKNOWN, f"{evidence}, which the starved machine may explain"
     long_probes = [series for series in all_series if series.target.kind == LONG_TIMEOUT]
@@ -147,13 +147,13 @@ def _failure(all_series: Sequence[Series], periods: Periods, *, starved: bool) -
     return Response.FAILS, evidence
 
 
-def _is_covered(series: Series, periods: Periods) -> bool:
+def _is_covered(series: ProbeSamples, periods: Periods) -> bool:
     """Return whether enough of the probe's scheduled requests during the fault have a result."""
     due = (periods.ended - periods.in_place) / series.target.interval_s
     return len(series.between(periods.in_place, periods.ended)) >= max(1, MIN_COVERAGE * due)
 
 
-def _latency(functional: Sequence[Series], periods: Periods) -> tuple[Response, str]:
+def _latency(functional: Sequence[ProbeSamples], periods: Periods) -> tuple[Response, str]:
     """Return `DEGRADES` if the median latency of a probe grew markedly during the fault, or else `UNAFFECTED`."""
     for series in functional:
         before = [sample.duration_s for sample in series.between(periods.baseline, periods.injected) if sample.ok]

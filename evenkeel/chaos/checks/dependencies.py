@@ -13,10 +13,10 @@ from evenkeel.base.profile import Profile, matches_any_glob
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery, Response
 from evenkeel.base.result.matrix import Strength
 from evenkeel.chaos.checks import caller_behavior
-from evenkeel.chaos.checks.caller_behavior import Periods, Series
+from evenkeel.chaos.checks.caller_behavior import Periods, ProbeSamples
 from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT
-from evenkeel.chaos.clients.prober.sample import Recording, conclusive
+from evenkeel.chaos.clients.prober.sample import ProbeRecording, conclusive
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.faults.network.edge_filters import evidence_name
@@ -95,10 +95,10 @@ def _fails_last(target: Target) -> bool:
     return any(bucket.failed for bucket in target.timeline[-1:])
 
 
-def _series(recordings: Sequence[Recording], edge: ResolvedEdge) -> list[Series]:
+def _series(recordings: Sequence[ProbeRecording], edge: ResolvedEdge) -> list[ProbeSamples]:
     """Return the samples of each probe that calls the edge's caller, with one series for each prober."""
     return [
-        Series(target, conclusive(recording.samples[target.name]))
+        ProbeSamples(target, conclusive(recording.samples[target.name]))
         for recording in recordings
         for target in recording.targets
         if target.application == str(edge.caller) and target.kind in ("app", LONG_TIMEOUT)
@@ -106,7 +106,7 @@ def _series(recordings: Sequence[Recording], edge: ResolvedEdge) -> list[Series]
 
 
 def _outcome(
-    history: History, edge: ResolvedEdge, observation: EdgeObservation, series: Sequence[Series], *, starved: bool
+    history: History, edge: ResolvedEdge, observation: EdgeObservation, series: Sequence[ProbeSamples], *, starved: bool
 ) -> DependencyOutcome:
     """Return how the caller of one edge responded and recovered, judged by its probes alone."""
     lasted = history.times.injection_finished < NEVER and not history.cut_short
@@ -148,7 +148,7 @@ def _outcome(
 
 
 def _recovery(
-    history: History, observation: EdgeObservation, series: Sequence[Series], response: Response
+    history: History, observation: EdgeObservation, series: Sequence[ProbeSamples], response: Response
 ) -> tuple[Recovery, str]:
     """Return the recovery and its evidence. Probes that succeed count only if the connections were really broken."""
     waited = (

@@ -20,13 +20,13 @@ from evenkeel.base.result.services import ServiceResult
 from evenkeel.chaos.checks.outage_limit import ClientLimits
 from evenkeel.chaos.checks.record import Decision, ExperimentRecord
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Recording, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample
 from evenkeel.chaos.clients.traffic.objectives import Reading
 from evenkeel.chaos.clients.traffic.recording import LocustRun
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
-from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.history.leases import Election
@@ -40,7 +40,7 @@ from evenkeel.kube.clusters.pressure import CpuUsage
 class ClusterEvents(Struct, frozen=True, kw_only=True):
     """What the cluster did, and when it could be read."""
 
-    steps: Sequence[Step]  # of the recovery, also those that were not seen
+    steps: Sequence[RecoveryStep]  # of the recovery, also those that were not seen
     polls: Mapping[str, PollHistory]
     until: float
     elections: Sequence[Election]
@@ -56,7 +56,7 @@ class ProbePod(Struct, frozen=True, kw_only=True):
     """The probes from one pod in the cluster."""
 
     node: str
-    recording: Recording
+    recording: ProbeRecording
     log_problem: str  # why some may be missing
     clock_error_s: float
     was_hit: bool  # the fault disrupted its node
@@ -67,7 +67,7 @@ class Probes(Struct, frozen=True, kw_only=True):
 
     since: float = NEVER  # `NEVER` if the block had no probes, or ended before they were read
     until: float = NEVER
-    outside: Recording | None = None  # from this machine; None: they could not be read
+    outside: ProbeRecording | None = None  # from this machine; None: they could not be read
     pods: Sequence[ProbePod] = ()
     required: Sequence[Target] = ()  # those of the policy that a pod must send
     unprobed_reasons: Sequence[str] = ()  # what was not measured from inside, and why

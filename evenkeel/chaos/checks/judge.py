@@ -32,7 +32,7 @@ from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.faults.catalogue import all_faults
 from evenkeel.chaos.faults.fault_checks import Eventually, FaultCheck, OfProbes, SingleLeader, by_type
 from evenkeel.chaos.faults.injection_record import InjectionRecord
-from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.calls import by_name, without_message
 from evenkeel.chaos.history.metrics import Metrics
 from evenkeel.chaos.history.observer import LEASES
@@ -194,7 +194,7 @@ def _fault_checks(history: History, policy: Profile) -> Iterator[Check]:
             yield from check.evaluate(InjectionRecord.of(history.experiment.fault, policy, outside.samples, times))
 
 
-def _ends_of_outages(history: History, targets: Sequence[Target]) -> Iterator[Step]:
+def _ends_of_outages(history: History, targets: Sequence[Target]) -> Iterator[RecoveryStep]:
     """Yield the end of each target's longest outage, if a recovery ended it."""
     for target in targets:
         if target.cut_short or not target.outage_windows:
@@ -204,7 +204,7 @@ def _ends_of_outages(history: History, targets: Sequence[Target]) -> Iterator[St
         if history.record.lost_access and any(gap.end == end for gap in target.probe_gaps):
             continue  # nobody saw when, or whether, it recovered
         at = parse_timestamp(end) - history.clock.offset_s
-        yield Step("recovered", at, "answers-again", f"{target.name} responds again", subject=target.name)
+        yield RecoveryStep("recovered", at, "answers-again", f"{target.name} responds again", subject=target.name)
 
 
 def _unsent_probes(history: History, result: Result) -> Iterator[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 
 from evenkeel.chaos.clients.outages import Outage, compute_outage
-from evenkeel.chaos.clients.prober.sample import Recording
+from evenkeel.chaos.clients.prober.sample import ProbeRecording
 
 MIN_PROBE_RESULT_WAIT_S = 3.0  # results from inside the cluster arrive with the delay of a log request
 
@@ -24,7 +24,7 @@ def describe(name: str, outage: Outage, limit_s: float) -> str:
 
 
 def exceeded(
-    recordings: Iterable[Recording],
+    recordings: Iterable[ProbeRecording],
     limit_s: float,
     *,
     since: float,

@@ -11,8 +11,8 @@ from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.outages import (
+    MAX_IGNORED_GAP_S,
     NO_ACCESS_REASONS,
-    RESOLUTION_S,
     SUCCESS_THRESHOLD,
     Interval,
     Outage,
@@ -22,7 +22,7 @@ from evenkeel.chaos.clients.outages import (
 )
 from evenkeel.chaos.clients.prober import config
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, REFERENCE
-from evenkeel.chaos.clients.prober.sample import Recording, Sample, conclusive
+from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample, conclusive
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
 from evenkeel.chaos.history.poll_history import NEVER
@@ -33,7 +33,7 @@ from evenkeel.model.impact.outage_limit import OutageLimit
 ONGOING_OUTAGE_TOLERANCE_S = 1.0
 
 
-def targets(history: History, policy: Profile, recording: Recording) -> list[Target]:
+def targets(history: History, policy: Profile, recording: ProbeRecording) -> list[Target]:
     """Return the result for each target, from the start of the baseline until the prober was stopped.
 
     Failures do not count while the reference target may have been unavailable.
@@ -177,7 +177,7 @@ def _verdict(measured: Outage, limit_s: float | None, *, stops: bool) -> Verdict
         return PASS if stops or measured.failed == 0 else UNKNOWN
     if measured.exceeds(limit_s):
         return FAIL  # certain, regardless of the samples that can't be evaluated
-    if measured.at_most > limit_s and round(measured.error_bar, 3) > RESOLUTION_S:
+    if measured.at_most > limit_s and round(measured.error_bar, 3) > MAX_IGNORED_GAP_S:
         return UNKNOWN
     return PASS
 

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks.history import History
-from evenkeel.chaos.clients.outages import RESOLUTION_S
-from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.clients.outages import MAX_IGNORED_GAP_S
+from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, PollHistory
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Phase, Verdict
@@ -21,7 +21,7 @@ from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Phase, Verdict
 PHASE_ORDER = ("detected", "acted", "recovered")
 
 
-def phases(steps: Iterable[Step], injected: float, clock: Clock) -> list[Phase]:
+def phases(steps: Iterable[RecoveryStep], injected: float, clock: Clock) -> list[Phase]:
     """Return the steps that were seen, in order of time. Those from the same poll are in causal order."""
     seen = [
         Phase(
@@ -45,7 +45,7 @@ def checks(history: History, policy: Profile) -> list[Check]:
     return allow_for_early_end(timed) if history.cut_short else timed
 
 
-def _check(history: History, policy: Profile, step: Step) -> Check:
+def _check(history: History, policy: Profile, step: RecoveryStep) -> Check:
     """Check one recovery step against the policy's limit, allowing for an early eviction and for the rollback."""
     fault, cluster, times = history.experiment.fault, history.cluster, history.times
     since = times.injected if step.since is None else step.since
@@ -78,7 +78,7 @@ def as_unknown(check: Check, reason: str) -> Check:
     return replace(check, verdict=UNKNOWN, message=f"{check.message}; {reason}")
 
 
-def evaluate(step: Step, limit_s: float, history: PollHistory, injected: float, until: float) -> Check:
+def evaluate(step: RecoveryStep, limit_s: float, history: PollHistory, injected: float, until: float) -> Check:
     """Check that a recovery step happened within `limit_s` seconds.
 
     `history` has the polls that can show the step, from before `injected` to `until` (monotonic times). A step passes
@@ -97,7 +97,7 @@ def evaluate(step: Step, limit_s: float, history: PollHistory, injected: float, 
     )
 
 
-def follows_rollback(step: Step, rollback_at: float) -> bool:
+def follows_rollback(step: RecoveryStep, rollback_at: float) -> bool:
     """Return whether a step that the cluster must take unaided came after the rollback began (monotonic clock).
 
     A step's limit may be longer than the fault lasts, so the rollback can help it pass. For example, pods that come
@@ -116,19 +116,19 @@ def _evaluate_observed(
     """
     if limit is None:
         return PASS, ""
-    message = f" ± {RESOLUTION_S:g}, limit {limit:g} s"
-    if seconds - RESOLUTION_S <= limit:
+    message = f" ± {MAX_IGNORED_GAP_S:g}, limit {limit:g} s"
+    if seconds - MAX_IGNORED_GAP_S <= limit:
         return PASS, message
     previous_poll = history.last_success(at - 0.001)  # the poll before the one that showed the step
     unread = 0.0 if previous_poll is None else at - previous_poll
-    if unread <= 2 * RESOLUTION_S or seconds - unread > limit:
+    if unread <= 2 * MAX_IGNORED_GAP_S or seconds - unread > limit:
         return FAIL, message
     gap = f"{history.kind} could not be read in the {unread:.1f} s before that"
     return UNKNOWN, f"{message}; {gap}{history.last_error_suffix(until)}"
 
 
 def _evaluate_missing(
-    step: Step, limit: float | None, history: PollHistory, injected: float, until: float
+    step: RecoveryStep, limit: float | None, history: PollHistory, injected: float, until: float
 ) -> tuple[Verdict, str]:
     """Return the verdict and the message for a step that was never seen. It is unknown if polls may have missed it."""
     last = history.last_success(until)

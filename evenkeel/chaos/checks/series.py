@@ -33,7 +33,7 @@ MAX_WINDOWS = 5_000  # and as many gaps; the shortest are dropped
 MAX_BUCKETS = 15_000  # about an hour of outages and disruptions
 
 
-class Series(Struct):
+class OutageSeries(Struct):
     """The outages and measurement gaps of one probe over a long observation.
 
     Samples are collected in a slice, which is reduced to outage windows and then discarded. The timeline is kept only

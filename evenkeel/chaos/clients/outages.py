@@ -11,8 +11,8 @@ failing. A prober keeps to its schedule, so its bounds are within one interval o
 A *hole* is a gap in the measurement: probes were due, but none was conclusive. They were not sent or not recorded, a
 cache responded, the prober was stalled while it waited for the response, or the reference target, which no fault
 affects, failed too. The target may have been down during a hole, so the hole and the failed probes next to it widen the
-error bar, and the longest outage has a lower and an upper bound. Gaps up to `RESOLUTION_S` are ignored: the target is
-assumed to have been as it was on both sides.
+error bar, and the longest outage has a lower and an upper bound. Gaps up to `MAX_IGNORED_GAP_S` are ignored: the
+target is assumed to have been as it was on both sides.
 """
 
 from __future__ import annotations
@@ -26,18 +26,18 @@ from math import fsum, inf
 import msgspec
 
 from evenkeel.base.result import model
-from evenkeel.chaos.clients.prober.sample import ERRORS, Outcome, Sample, conclusive
+from evenkeel.chaos.clients.prober.sample import ERRORS, ProbeOutcome, Sample, conclusive
 from evenkeel.chaos.history.calls import Call
 
 SUCCESS_THRESHOLD = 3  # this many consecutive successes end an outage; a single one may be luck
 STALL_THRESHOLD_S = 0.025  # a probe this late means that the prober did not run
-RESOLUTION_S = 0.25  # shorter gaps are ignored: busy machines delay the prober by tens of milliseconds
+MAX_IGNORED_GAP_S = 0.25  # shorter gaps are ignored: busy machines delay the prober by tens of milliseconds
 MIN_BURSTS = 5  # fewer are separate events, such as the fault and its rollback, unless most calls fail
 MIN_FAILED_FRACTION = 0.05
 MAJORITY_FAILED_FRACTION = 0.5
 
-NOT_SENT_REASON = ERRORS[Outcome.SKIPPED]
-NO_ACCESS_REASONS = (ERRORS[Outcome.UNAUTHORIZED], ERRORS[Outcome.NO_PROXY])
+NOT_SENT_REASON = ERRORS[ProbeOutcome.SKIPPED]
+NO_ACCESS_REASONS = (ERRORS[ProbeOutcome.UNAUTHORIZED], ERRORS[ProbeOutcome.NO_PROXY])
 REFERENCE_FAILED = "the reference target failed too"
 
 
@@ -209,7 +209,7 @@ def find_stalls(targets: Iterable[Sequence[Sample]]) -> list[Interval]:
         Interval(sample.scheduled, sample.start)
         for samples in targets
         for sample in samples
-        if sample.start - sample.scheduled > STALL_THRESHOLD_S or sample.outcome is Outcome.SKIPPED
+        if sample.start - sample.scheduled > STALL_THRESHOLD_S or sample.outcome is ProbeOutcome.SKIPPED
     )
 
 
@@ -258,8 +258,11 @@ def inconclusive_reason(
     ):
         return REFERENCE_FAILED
     elapsed_s = sample.end - sample.scheduled
-    if sample.outcome is Outcome.TIMEOUT and overlap(prober_stalls, sample.scheduled, sample.end) > elapsed_s / 2 > 0:
-        return ERRORS[Outcome.UNSEEN]
+    if (
+        sample.outcome is ProbeOutcome.TIMEOUT
+        and overlap(prober_stalls, sample.scheduled, sample.end) > elapsed_s / 2 > 0
+    ):
+        return ERRORS[ProbeOutcome.UNSEEN]
     return ""
 
 
@@ -390,7 +393,7 @@ def _longest_silence_s(calls: Iterable[Call], start: float, end: float) -> float
 
 def longest_gap(interval: float) -> float:
     """Return the most seconds between two conclusive probes that do not count as a hole."""
-    return max(RESOLUTION_S, 1.5 * interval) + 1e-6
+    return max(MAX_IGNORED_GAP_S, 1.5 * interval) + 1e-6
 
 
 def _hole(previous: float, following: float, interval: float, gap_reasons: Sequence[str]) -> MeasurementGap:

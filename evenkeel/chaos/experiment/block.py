@@ -36,7 +36,7 @@ from evenkeel.chaos.history.outside_changes import ChangeWatcher, OwnWrites
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
-from evenkeel.chaos.safety.monitor import Condition, Monitor, Stopped
+from evenkeel.chaos.safety.monitor import Monitor, StopCondition, Stopped
 
 logger = logging.getLogger("evenkeel.experiments")
 
@@ -89,7 +89,7 @@ class Block:
     """
 
     def __init__(
-        self, run: ExperimentRun, conditions: Sequence[Condition] = (), clients: BlockClients | None = None
+        self, run: ExperimentRun, conditions: Sequence[StopCondition] = (), clients: BlockClients | None = None
     ) -> None:
         self.run = run
         self.clients = clients or BlockClients(run)

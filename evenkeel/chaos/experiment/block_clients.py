@@ -26,7 +26,7 @@ from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
 from evenkeel.chaos.experiment.steps import recovery, stop_conditions
 from evenkeel.chaos.faults.fault_checks import Stage
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.safety.monitor import Condition
+from evenkeel.chaos.safety.monitor import StopCondition
 
 LONG_INJECTION_S = 10.0  # the CPU usage of a shorter injection is not read: a short burst is no overload
 
@@ -53,7 +53,7 @@ class BlockClients:
     def before_injection(self) -> None:
         """Take the last readings before the injection, when the victim has been chosen."""
 
-    def conditions(self) -> list[Condition]:
+    def conditions(self) -> list[StopCondition]:
         """Return the stop conditions that depend on the clients' calls."""
         return []
 
@@ -107,7 +107,7 @@ class Probes(BlockClients):
         baseline.reestablish_if_broken(run, measurement)
         detection.audit(run, measurement, Stage.BEFORE_INJECTION)
 
-    def conditions(self) -> list[Condition]:
+    def conditions(self) -> list[StopCondition]:
         return stop_conditions.on_outage(self.run, self.status.outage_over)
 
     @contextmanager

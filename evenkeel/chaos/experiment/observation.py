@@ -14,9 +14,9 @@ from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.attribution import Disruption, find_disruptions
 from evenkeel.chaos.checks.history import client_keys, judging_keys
-from evenkeel.chaos.checks.series import Series
+from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.clients.outages import (
-    RESOLUTION_S,
+    MAX_IGNORED_GAP_S,
     SUCCESS_THRESHOLD,
     Interval,
     merge_intervals,
@@ -33,7 +33,7 @@ from evenkeel.chaos.experiment.conclusion.disruptions import (
     POD_SAMPLES_FILE,
     SAMPLES_FILE,
     Observation,
-    Subject,
+    ObservedRequest,
     period_of,
 )
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -59,7 +59,7 @@ class ObservationPlan:
     cluster: Cluster
     profile: Profile
     matrix: Matrix
-    subjects: Sequence[Subject]
+    subjects: Sequence[ObservedRequest]
     selectors: Mapping[str, LabelSelector]  # of the observed Services and their dependencies, by NAMESPACE/NAME
     sees_nodes: bool
     detection_s: float  # how long the cluster takes to notice a failed node
@@ -154,13 +154,15 @@ class ObservingClients(BlockClients):
         history = self._follower.history
         self.disruptions = find_disruptions(history.episodes, history.losses, self.plan.detection_s)
         subjects = [dataclasses.replace(subject, target=subject.target.public) for subject in self.plan.subjects]
-        series = [Series(subject.target, period.start, self._periods_of(subject.row.name)) for subject in subjects]
+        series = [
+            OutageSeries(subject.target, period.start, self._periods_of(subject.row.name)) for subject in subjects
+        ]
         from_pods = [outages for outages, subject in zip(series, self.plan.subjects, strict=True) if subject.inside]
         breaks = [
             *_read(self._prober, [outages for outages in series if outages not in from_pods], "the prober"),
             *_read(self._pods, from_pods, "the supervision of the probe pods"),
         ]
-        if (suspended_s := sample.suspended_s() - self._suspended_s) > RESOLUTION_S:
+        if (suspended_s := sample.suspended_s() - self._suspended_s) > MAX_IGNORED_GAP_S:
             breaks.append(f"this machine was suspended for {suspended_s:.1f} s, and later times are early by as much")
         for outages in series:
             outages.finish(period.end)
@@ -181,7 +183,7 @@ class ObservingClients(BlockClients):
             continuous=not breaks,
         )
 
-    def _uncovered(self, from_pods: Sequence[Series]) -> Iterator[str]:
+    def _uncovered(self, from_pods: Sequence[OutageSeries]) -> Iterator[str]:
         """Yield one sentence about the periods that no probe pod observed, if there were any.
 
         Even a short gap counts, because probe pods tend to be lost exactly during disruptions.
@@ -241,7 +243,7 @@ class ObservingClients(BlockClients):
             yield Check(name=GAP_CHECK, verdict=UNKNOWN, message=message, affects_verdict=False)
 
 
-def _read(source: Prober | Supervisor | None, series: Sequence[Series], name: str) -> Iterator[str]:
+def _read(source: Prober | Supervisor | None, series: Sequence[OutageSeries], name: str) -> Iterator[str]:
     """Add the samples of `source` to the series of its targets, and yield the reasons why some may be missing."""
     if source is None:
         return

@@ -12,7 +12,7 @@ from evenkeel.chaos.checks.audits import Audits
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.checks.starvation import SHARED_MACHINE_CHECK
 from evenkeel.chaos.checks.summary import Conclusion
-from evenkeel.chaos.clients.prober.sample import ERRORS, Outcome
+from evenkeel.chaos.clients.prober.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.block_clients import Probes
@@ -27,7 +27,7 @@ from evenkeel.kube.snapshot.snapshot import Unreadable
 
 logger = logging.getLogger("evenkeel.experiments")
 
-_STALLS = (ERRORS[Outcome.SKIPPED], ERRORS[Outcome.UNSEEN])
+_STALLS = (ERRORS[ProbeOutcome.SKIPPED], ERRORS[ProbeOutcome.UNSEEN])
 
 
 def run(experiment: Experiment, settings: Settings, fault: Fault, *, audits: Audits | None = None) -> Result:

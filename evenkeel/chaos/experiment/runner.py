@@ -46,7 +46,7 @@ class UsageError(Exception):
     """The request is invalid. The message says what is allowed."""
 
 
-class Plan(msgspec.Struct, frozen=True, kw_only=True):
+class DryRun(msgspec.Struct, frozen=True, kw_only=True):
     """The result of a dry run: what an experiment would do, and why it would be refused."""
 
     name: str
@@ -141,7 +141,7 @@ def audits_for(settings: Settings) -> Audits:
     return for_cluster(settings.open_cluster(), settings.load_profile())
 
 
-def plan(name: str, settings: Settings, target: str = "") -> Plan:
+def plan(name: str, settings: Settings, target: str = "") -> DryRun:
     """Return what the experiment would do, and to which object. This only reads from the cluster.
 
     Raises:
@@ -153,7 +153,7 @@ def plan(name: str, settings: Settings, target: str = "") -> Plan:
     return dry_run(chosen, settings, fault)
 
 
-def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: bool = True) -> Plan:
+def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: bool = True) -> DryRun:
     """Return what the experiment `chosen` would do with `fault`, and why it would be refused.
 
     With `probes`, the preflight checks of Evenkeel's own probes run too. Raises `ClusterError`, `ProfileError` or
@@ -195,7 +195,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
         except Exception as error:  # a dry run on a broken cluster says so and goes on
             raise_if_crash(error)
             refusals.append(str(error) or type(error).__name__)
-    return Plan(
+    return DryRun(
         name=chosen.name,
         fault=fault.id,
         planned_action=action,

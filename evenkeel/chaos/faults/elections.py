@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import LEASES, Change
 from evenkeel.chaos.safety.preflight import Permission, Refusal
@@ -47,7 +47,7 @@ def takeover(observation: Observation, component: str) -> Change | None:
     return next((change for change in changes if change.new[0] not in ("", change.old[0])), None)
 
 
-def takeover_steps(observation: Observation) -> list[Step]:
+def takeover_steps(observation: Observation) -> list[RecoveryStep]:
     """Return one takeover step for each component. A step is required if the component's leader is on the victim."""
     steps = []
     for component in ELECTED_COMPONENTS:
@@ -56,7 +56,9 @@ def takeover_steps(observation: Observation) -> list[Step]:
         if change:
             text = f"{component} on {holder_hostname(change.new[0])} took over"
         poller = LEASES if component in observation.victim.leader_of else ""
-        steps.append(Step("acted", change.at if change else None, "takeover", text, subject=component, poller=poller))
+        steps.append(
+            RecoveryStep("acted", change.at if change else None, "takeover", text, subject=component, poller=poller)
+        )
     return steps
 
 

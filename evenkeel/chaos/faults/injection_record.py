@@ -9,8 +9,8 @@ import msgspec
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.clients.outages import RESOLUTION_S, SUCCESS_THRESHOLD
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample, conclusive
+from evenkeel.chaos.clients.outages import MAX_IGNORED_GAP_S, SUCCESS_THRESHOLD
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample, conclusive
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, NEVER
 from evenkeel.chaos.result import Check, checked
@@ -92,7 +92,7 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         message = f"{target} responds again {seconds:.2f} s after the rollback began, limit {limit_s:g} s"
         unprobed = seconds - max((at for at in probe_times if at < seconds), default=0.0)
         # If the limit expired during a gap in the probing, the target may have recovered in time.
-        if seconds - unprobed <= limit_s < seconds and unprobed > RESOLUTION_S:
+        if seconds - unprobed <= limit_s < seconds and unprobed > MAX_IGNORED_GAP_S:
             return checked(name, None, f"{message}; it was not probed in the {unprobed:.1f} s before that")
         check = checked(name, seconds <= limit_s, message)
         return msgspec.structs.replace(check, seconds=round(seconds, 3), budget_s=limit_s)
@@ -137,7 +137,7 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
             sample for sample in failed if self.injected <= sample.scheduled and sample.end <= self.rollback_started
         ]
         late = [sample for sample in failed if sample.end - self.injected > limit_s]
-        hung = sum(sample.outcome is Outcome.TIMEOUT for sample in late)
+        hung = sum(sample.outcome is ProbeOutcome.TIMEOUT for sample in late)
         if not failed:
             return checked("clean-refusal", None, "no request failed")
         message = f"{hung} of {len(late)} requests that failed later than {limit_s:g} s after the fault got no response"

@@ -15,7 +15,7 @@ from evenkeel.chaos.faults import elections, replacements
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import Evidence, Persistence, all_changed
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum, require_surviving_nodes
@@ -158,18 +158,18 @@ def power_on(cluster: Cluster, nodes: Sequence[str]) -> None:
     run_concurrently(cluster.power_on, nodes)
 
 
-def readiness_steps(observation: Observation) -> list[Step]:
+def readiness_steps(observation: Observation) -> list[RecoveryStep]:
     """Return two optional steps for each of the victim's nodes: when it became NotReady, and when Ready again."""
     steps = []
     for node in sorted(observation.victim.nodes):
         not_ready = observation.first_time(f"node/{node}", lambda state: state != "Ready")
         ready = observation.first_time(f"node/{node}", lambda state: state == "Ready", since=not_ready)
-        steps.append(Step("detected", not_ready, "node-not-ready", f"node {node} is not Ready", node=node))
-        steps.append(Step("recovered", ready, "node-ready", f"node {node} is Ready again", node=node))
+        steps.append(RecoveryStep("detected", not_ready, "node-not-ready", f"node {node} is not Ready", node=node))
+        steps.append(RecoveryStep("recovered", ready, "node-ready", f"node {node} is Ready again", node=node))
     return steps
 
 
-def failure_steps(observation: Observation, *, timed: bool = True) -> list[Step]:
+def failure_steps(observation: Observation, *, timed: bool = True) -> list[RecoveryStep]:
     """Return the steps after a node failure: leader takeovers, node readiness and the replacement of pods.
 
     `timed` says whether the replacement of the victim's replicas has a time limit.
@@ -178,7 +178,7 @@ def failure_steps(observation: Observation, *, timed: bool = True) -> list[Step]
     return [*elections.takeover_steps(observation), *readiness_steps(observation), *replaced]
 
 
-def untimed_failure_steps(observation: Observation) -> list[Step]:
+def untimed_failure_steps(observation: Observation) -> list[RecoveryStep]:
     """Return `failure_steps` without a time limit for the replacement of pods."""
     return failure_steps(observation, timed=False)
 

@@ -12,7 +12,7 @@ from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import Change
 
 
-class Step(msgspec.Struct, frozen=True):
+class RecoveryStep(msgspec.Struct, frozen=True):
     """One step of a recovery, such as a leader takeover. Times are seconds on the monotonic clock."""
 
     kind: Literal["detected", "acted", "recovered"]

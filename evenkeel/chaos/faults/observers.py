@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.history.observer import Poller
 
 
@@ -43,7 +43,7 @@ class Write:
 class Steps:
     """An observer that derives recovery steps from the observed changes, including required steps not yet seen."""
 
-    find: Callable[[Observation], list[Step]]
+    find: Callable[[Observation], list[RecoveryStep]]
 
 
 @dataclass(frozen=True)
@@ -81,7 +81,7 @@ def write_url(observers: Sequence[FaultObserver], context: ExperimentContext) ->
     return next((observer.find_url(context) for observer in observers if isinstance(observer, Write)), "")
 
 
-def recovery_steps(observers: Sequence[FaultObserver], observation: Observation) -> list[Step]:
+def recovery_steps(observers: Sequence[FaultObserver], observation: Observation) -> list[RecoveryStep]:
     """Return the steps of all `Steps` observers, in the order of the observers."""
     return [step for observer in observers if isinstance(observer, Steps) for step in observer.find(observation)]
 

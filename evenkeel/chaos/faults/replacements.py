@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.history.observer import PODS, AppPod, Change, pod_poller_name
 
 POD_NOT_READY_EVENT = "pod-not-ready"
@@ -60,7 +60,7 @@ def event_times(observation: Observation, selector: str = "") -> dict[str, float
     return times
 
 
-def endpoint_removal_steps(observation: Observation, pods: Collection[str]) -> list[Step]:
+def endpoint_removal_steps(observation: Observation, pods: Collection[str]) -> list[RecoveryStep]:
     """Return a step for each Service that had all `pods` as endpoints, with the time when the last of them left."""
     steps = []
     for subject in sorted(
@@ -68,13 +68,13 @@ def endpoint_removal_steps(observation: Observation, pods: Collection[str]) -> l
     ):
         if pods and set(pods) <= set(observation.changes_to(subject)[0].old or ()):
             at = observation.first_time(subject, lambda listed: not set(pods) & set(listed or ()))
-            steps.append(Step("detected", at, "endpoint-removed", f"{len(pods)} pod(s) left {subject}"))
+            steps.append(RecoveryStep("detected", at, "endpoint-removed", f"{len(pods)} pod(s) left {subject}"))
     return steps
 
 
 def replacement_steps(
     observation: Observation, selector: str = "", *, required: bool = True, timed: bool = True
-) -> list[Step]:
+) -> list[RecoveryStep]:
     """Return the steps from the detection of the failed pods to their replacement.
 
     `required` says whether they must be replaced before the rollback, and `timed` whether that has a time limit.
@@ -84,14 +84,14 @@ def replacement_steps(
     restored = "as many replicas are Ready as before"
     return [
         *endpoint_removal_steps(observation, [pod.name for pod in failed_pods(observation, selector)]),
-        Step("detected", times.get(POD_NOT_READY_EVENT), POD_NOT_READY_EVENT, "its pods are not Ready"),
-        Step(
+        RecoveryStep("detected", times.get(POD_NOT_READY_EVENT), POD_NOT_READY_EVENT, "its pods are not Ready"),
+        RecoveryStep(
             "acted",
             times.get(REPLACEMENT_CREATED_EVENT),
             REPLACEMENT_CREATED_EVENT,
             "the first replacement was created",
         ),
-        Step(
+        RecoveryStep(
             "recovered",
             times.get(REPLICAS_RESTORED_EVENT),
             REPLICAS_RESTORED_EVENT,

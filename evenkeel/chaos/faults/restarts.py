@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults.fault import Evidence, all_changed
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import PODS, STATIC_PODS, AppPod, Change, StaticPod
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -44,7 +44,7 @@ def container_status(context: ExperimentContext, victim: Victim) -> ContainerSta
     raise ClusterError(f"{victim} reports no started container named {victim.container}; check the pod's status")
 
 
-def static_pod_steps(observation: Observation) -> list[Step]:
+def static_pod_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the steps in which a static pod becomes unready, is restarted, and is Ready again.
 
     The restart is required. It has no time limit, because the kubelet's back-off can delay it.
@@ -58,7 +58,7 @@ def static_pod_steps(observation: Observation) -> list[Step]:
     return [not_ready, replace(restarted, poller=STATIC_PODS, objective=RESTART_OBJECTIVE, timed=False), ready]
 
 
-def app_pod_steps(observation: Observation) -> list[Step]:
+def app_pod_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the restart steps of each of the victim's pods, which must be Ready again in time."""
     return [step for pod in observation.victim.by_pod() for step in _pod_steps(replace(observation, victim=pod))]
 
@@ -69,7 +69,7 @@ def pod_changes(observation: Observation) -> list[Change]:
     return [change for change in observation.after_injection if change.subject in subjects]
 
 
-def _pod_steps(observation: Observation) -> list[Step]:
+def _pod_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the restart steps for a victim that is a single pod of the application."""
     transitions = []
     for change in pod_changes(observation):
@@ -83,7 +83,7 @@ def _pod_steps(observation: Observation) -> list[Step]:
 
 def _steps(
     observation: Observation, transitions: Sequence[tuple[float, PodState, PodState]]
-) -> tuple[Step, Step, Step]:
+) -> tuple[RecoveryStep, RecoveryStep, RecoveryStep]:
     """Return three optional steps: the pod became unready, was restarted, and was Ready again after the restart.
 
     Each transition is `(time, old state, new state)`.
@@ -93,7 +93,7 @@ def _steps(
     ready = next((at for at, _, new in transitions if restarted is not None and at >= restarted and new.ready), None)
     pod = observation.victim.name
     return (
-        Step("detected", not_ready, "pod-not-ready", f"{pod} is not Ready"),
-        Step("acted", restarted, "container-restarted", f"the kubelet restarted {pod}"),
-        Step("recovered", ready, "pod-ready", f"{pod} is Ready again"),
+        RecoveryStep("detected", not_ready, "pod-not-ready", f"{pod} is not Ready"),
+        RecoveryStep("acted", restarted, "container-restarted", f"the kubelet restarted {pod}"),
+        RecoveryStep("recovered", ready, "pod-ready", f"{pod} is Ready again"),
     )

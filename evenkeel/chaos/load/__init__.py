@@ -2,7 +2,7 @@
 
 Read `scenario.py` first, and then a short example such as `scenarios/manual_scaling.py`. `runner.py` gives the scenario
 a `LoadContext`, with which it deploys a service, starts traffic and samples the pods. The context returns a
-`Recording`. `judge.py` lets the scenario turn that recording into figures, which are measured numbers with limits, and
+`LoadRecording`. `judge.py` lets the scenario turn it into figures, which are measured numbers with limits, and
 decides the verdict.
 
 To add a scenario, put a subclass of `LoadScenario` in a new file in `scenarios/`, and a test in suites/elasticity/. The

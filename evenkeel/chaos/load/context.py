@@ -23,10 +23,10 @@ from evenkeel.chaos.faults import catalogue as faults
 from evenkeel.chaos.load import manifests
 from evenkeel.chaos.load.apply import Applier
 from evenkeel.chaos.load.load_block import LoadTestError, around_fault
-from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
-from evenkeel.chaos.load.sampler import Sampler, Workload, sample_workload
+from evenkeel.chaos.load.recording import LoadRecording, ServiceRecording, TimelineMark
+from evenkeel.chaos.load.sampler import SampledDeployment, Sampler, sample_workload
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
-from evenkeel.chaos.load.traffic import Rates, RunningTraffic, Traffic, stop_traffic
+from evenkeel.chaos.load.traffic import LoadTraffic, Rates, RunningTraffic, stop_traffic
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.clusters.cluster import Cluster
@@ -108,10 +108,10 @@ class LoadContext:
 
     def deploy(
         self, *objects: Mapping[str, Any], port_index: int = 0, every_s: float = 0.5, **sampling: Any
-    ) -> Workload:
+    ) -> SampledDeployment:
         """Apply a Deployment with its related objects, start sampling it, and wait until it is Ready and responds.
 
-        `sampling` has further fields of `Workload`.
+        `sampling` has further fields of `SampledDeployment`.
         """
         self.apply(*objects)
         (deployment,) = (manifest for manifest in objects if manifest["kind"] == "Deployment")
@@ -121,13 +121,13 @@ class LoadContext:
         self.wait_until_serving(port_index)
         return workload
 
-    def patch(self, workload: Workload, body: Mapping[str, Any], *subresource: str) -> None:
+    def patch(self, workload: SampledDeployment, body: Mapping[str, Any], *subresource: str) -> None:
         """Apply a merge patch to a Deployment or one of its subresources."""
         self.rest.merge(
             resource_path("apps/v1/deployments", workload.namespace, workload.deployment, *subresource), body
         )
 
-    def scale(self, workload: Workload, replicas: int) -> None:
+    def scale(self, workload: SampledDeployment, replicas: int) -> None:
         """Set a Deployment's replicas through its scale subresource, as `kubectl scale` does."""
         self.mark("acted", f"scaled to {replicas}")
         self.patch(workload, {"spec": {"replicas": replicas}}, "scale")
@@ -161,7 +161,7 @@ class LoadContext:
         """Record the rollback of a change outside the load test's namespace. Call it before making the change."""
         self.safety.journal.record("", entry)
 
-    def start_traffic(self, track: str, traffic: Traffic) -> RunningTraffic:
+    def start_traffic(self, track: str, traffic: LoadTraffic) -> RunningTraffic:
         """Start Locust against a service, and wait until its first second is recorded.
 
         Raises:
@@ -178,11 +178,11 @@ class LoadContext:
 
     # Observation ----------------------------------------------------------------------------------------------------
 
-    def workload(self, deployment: str, **sampling: Any) -> Workload:
+    def workload(self, deployment: str, **sampling: Any) -> SampledDeployment:
         """Return a reference to a Deployment in the load test's namespace."""
-        return Workload(namespace=self.namespace, deployment=deployment, **sampling)
+        return SampledDeployment(namespace=self.namespace, deployment=deployment, **sampling)
 
-    def watch(self, workload: Workload, every_s: float = 0.5) -> None:
+    def watch(self, workload: SampledDeployment, every_s: float = 0.5) -> None:
         """Start sampling a Deployment. The samples are recorded under its name."""
         self.samplers[workload.deployment] = Sampler(self.rest, workload, every_s)
 
@@ -209,7 +209,7 @@ class LoadContext:
         detail = f" (last error: {last_error})" if last_error else ""
         raise LoadTestError(f"timed out after {within_s:g} s waiting until {description}{detail}")
 
-    def wait_ready(self, workload: Workload, replicas: int, within_s: float = 60.0) -> None:
+    def wait_ready(self, workload: SampledDeployment, replicas: int, within_s: float = 60.0) -> None:
         """Wait until the rollout is complete and exactly `replicas` pods exist and are Ready."""
 
         def is_ready() -> bool:
@@ -226,7 +226,7 @@ class LoadContext:
 
     # Result ---------------------------------------------------------------------------------------------------------
 
-    def stop(self) -> Recording:
+    def stop(self) -> LoadRecording:
         """Stop all traffic and sampling, and return the recording."""
         for locust in self.traffic.values():
             locust.stop()
@@ -245,7 +245,7 @@ class LoadContext:
                 service.seconds = locust.seconds()
                 service.traffic_ends_at = locust.expected_end()
             tracks.append(service)
-        return Recording(
+        return LoadRecording(
             tracks=tracks,
             marks=self.marks,
             values=self.values,

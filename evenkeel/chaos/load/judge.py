@@ -17,7 +17,7 @@ from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.evaluation import Evaluation, explain
-from evenkeel.chaos.load.recording import CPU_WAIT, LoadHistory, Recording
+from evenkeel.chaos.load.recording import CPU_WAIT, LoadHistory, LoadRecording
 from evenkeel.chaos.load.series import to_series
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target, Verdict, outage_text
 from evenkeel.model.impact.outage_limit import OutageLimit, ServiceClass, allowed_outage
@@ -54,7 +54,7 @@ def judge(history: LoadHistory, policy: Profile) -> Load:
     )
 
 
-def _overload(recording: Recording, figures: Sequence[LoadMetric]) -> str:
+def _overload(recording: LoadRecording, figures: Sequence[LoadMetric]) -> str:
     """Return why failed figures are inconclusive if the nodes' machine was out of CPU, or else an empty string.
 
     On such a machine, additional pods could not have served more requests.
@@ -154,7 +154,7 @@ def _locust_figure(check: Check, control: str) -> LoadMetric:
     )
 
 
-def _objective_figure(outcome: objectives.Outcome, control: str) -> LoadMetric:
+def _objective_figure(outcome: objectives.ObjectiveResult, control: str) -> LoadMetric:
     objective = outcome.objective
     return LoadMetric(
         control=control,

@@ -9,7 +9,7 @@ from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.chaos.load.apply import Applier
 from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.load.sampler import SampledDeployment
 from evenkeel.chaos.safety.rollback import rollback, rollback_action
 from evenkeel.kube import clusters
 from evenkeel.kube.clusters.cluster import Cluster
@@ -83,7 +83,7 @@ def _install(context: LoadContext) -> None:
     context.record_rollback(rollback(remove, "remove KEDA", context.cluster, {"paths": paths}))
     applier.apply(objects, keda.namespace)
     for deployment in ("keda-operator", "keda-metrics-apiserver"):
-        context.wait_ready(Workload(namespace=keda.namespace, deployment=deployment), 1, _READY_TIMEOUT_S)
+        context.wait_ready(SampledDeployment(namespace=keda.namespace, deployment=deployment), 1, _READY_TIMEOUT_S)
     context.wait("external metrics are served", lambda: is_served(context.rest, EXTERNAL_METRICS_API), _READY_TIMEOUT_S)
 
 

@@ -13,16 +13,16 @@ from evenkeel.chaos.clients.probes import routes, user_probes
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.traffic import MAX_DURATION_S, STEERED, Traffic
+from evenkeel.chaos.load.traffic import MAX_DURATION_S, STEERED, LoadTraffic
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import resource_path
 
 NO_TRAFFIC = "give its Service an HTTP request under `probes` in the policy, or add `traffic`"
-_ONE_USER = Traffic(shape=STEERED, host="", peak=1.0, base=1.0, per_user=1.0, hold=MAX_DURATION_S)
+_ONE_USER = LoadTraffic(shape=STEERED, host="", peak=1.0, base=1.0, per_user=1.0, hold=MAX_DURATION_S)
 
 
-def candidates(context: LoadContext, deployment: Deployment) -> Iterator[Traffic]:
+def candidates(context: LoadContext, deployment: Deployment) -> Iterator[LoadTraffic]:
     """Yield the traffic to try. The probes come first, because a locustfile may not reach this Deployment.
 
     Raises:
@@ -44,7 +44,7 @@ def candidates(context: LoadContext, deployment: Deployment) -> Iterator[Traffic
         yield replace(_ONE_USER, user="locustfile", host=users.host, locustfile=users)
 
 
-def of_probes(probes: Sequence[Probe], url: str) -> Traffic:
+def of_probes(probes: Sequence[Probe], url: str) -> LoadTraffic:
     """Return traffic that sends the probes in turn. Raises `ValueError` if a secret can't be read."""
     requests = [_request(probe) for probe in probes]
     parameters: dict[str, str | bool] = {"requests": json.dumps(requests)}

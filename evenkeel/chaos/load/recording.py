@@ -19,14 +19,14 @@ from evenkeel.chaos.load import generator
 from evenkeel.chaos.load.sampler import WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
-from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic
 from evenkeel.kube.clusters.pressure import CpuUsage
 from evenkeel.kube.prometheus.series import Series
 
 MAX_UNRECORDED_TRAFFIC_S = 2  # seconds that may be missing, because the first and the last are incomplete
 MAX_SAMPLING_GAP_S = 5.0  # the longest time between two samples; a lab without overload had at most 1.4 s
 MIN_RECOVERED_S = 10  # a saturated service has a few good seconds in a row by chance
-# The key in `Recording.values` for the share of the time at the peak in which processes waited for a CPU.
+# The key in `LoadRecording.values` for the share of the time at the peak in which processes waited for a CPU.
 CPU_WAIT = "cpu-wait"
 END_OF_TIME = float("inf")
 
@@ -44,7 +44,7 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
 
     name: str
     workload: str = ""
-    traffic: Traffic | None = None
+    traffic: LoadTraffic | None = None
     seconds: list[TrafficStats] = []
     # when its traffic was to end; None: not recorded
     traffic_ends_at: float | None = msgspec.field(default=None, name="until")
@@ -127,7 +127,7 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
         return f"{polls.kind} could not be read for {ended - began:.1f} s, {since}{polls.last_error_suffix(ended)}"
 
 
-class Recording(msgspec.Struct, kw_only=True):
+class LoadRecording(msgspec.Struct, kw_only=True):
     """The traffic statistics, pod samples and marks that a scenario has recorded for its services."""
 
     tracks: list[ServiceRecording] = []
@@ -189,7 +189,7 @@ class LoadHistory(msgspec.Struct, kw_only=True, tag_field="format", tag="evenkee
     record: ExperimentRecord = ExperimentRecord()  # why the scenario did not run to its end, if so
     began: float = 0.0
     ended: float = 0.0
-    recording: Recording = msgspec.field(default_factory=Recording)
+    recording: LoadRecording = msgspec.field(default_factory=LoadRecording)
     cpu_usage: list[CpuUsage | None] = []
     locust: LocustRun | None = None  # the user's own locustfile
     objectives: Mapping[str, Reading] = {}

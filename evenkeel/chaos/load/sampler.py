@@ -74,7 +74,7 @@ class WorkloadSample(msgspec.Struct, frozen=True, kw_only=True):
         return sum(known) if known else None
 
 
-class Workload(msgspec.Struct, frozen=True, kw_only=True):
+class SampledDeployment(msgspec.Struct, frozen=True, kw_only=True):
     """A Deployment to sample, and which related objects to read with it."""
 
     namespace: str
@@ -96,7 +96,9 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
         return resource_path("autoscaling/v2/horizontalpodautoscalers", self.namespace, self.scaler)
 
 
-def sample_workload(rest: Rest, workload: Workload, cores: Mapping[str, float] | None = None) -> WorkloadSample:
+def sample_workload(
+    rest: Rest, workload: SampledDeployment, cores: Mapping[str, float] | None = None
+) -> WorkloadSample:
     """Read the Deployment's current state. `cores` is the CPU use by pod name.
 
     Raises:
@@ -142,7 +144,7 @@ def sample_workload(rest: Rest, workload: Workload, cores: Mapping[str, float] |
 class Sampler:
     """A background thread that samples a workload every `interval_s` seconds until it is stopped."""
 
-    def __init__(self, rest: Rest, workload: Workload, interval_s: float) -> None:
+    def __init__(self, rest: Rest, workload: SampledDeployment, interval_s: float) -> None:
         self.workload = workload
         self.samples: list[WorkloadSample] = []
         self._rest = rest

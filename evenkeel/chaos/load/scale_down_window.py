@@ -12,7 +12,7 @@ from contextlib import contextmanager
 
 from evenkeel.base.profile import on_kind
 from evenkeel.chaos.load.context import LoadContext
-from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.load.sampler import SampledDeployment
 from evenkeel.chaos.safety.rollback import rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.rest import Rest
@@ -22,7 +22,7 @@ SKIPPED = "window-skipped"  # the name of the value and the figure with the seco
 
 
 @contextmanager
-def shortened(context: LoadContext, subject: Workload) -> Iterator[float]:
+def shortened(context: LoadContext, subject: SampledDeployment) -> Iterator[float]:
     """Shorten the window during a `with` statement, and yield the seconds that this saves. Raises `RestError`.
 
     The result is 0 if the window is short already, or if the cluster is not an environment installed on kind.

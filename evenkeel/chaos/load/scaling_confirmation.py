@@ -12,8 +12,8 @@ from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.monitoring import named_url, prometheus_for
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
-from evenkeel.chaos.load.recording import Recording
-from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.load.recording import LoadRecording
+from evenkeel.chaos.load.sampler import SampledDeployment
 from evenkeel.kube.prometheus.client import PrometheusError
 from evenkeel.kube.prometheus.ready_pods import FAILURE_THRESHOLD, ready_pods
 
@@ -26,7 +26,7 @@ UNREACHABLE = "named_prometheus_unreachable"
 NOT_CONFIRMED = "no Prometheus with kube-state-metrics or the kubelets' probe metrics confirmed this"
 
 
-def wait_for_removed_pods(context: LoadContext, subject: Workload) -> None:
+def wait_for_removed_pods(context: LoadContext, subject: SampledDeployment) -> None:
     """Wait until the removed pods have been gone for long enough that Prometheus no longer counts them.
 
     Prometheus counts a removed pod as Ready until the pod has missed several readiness probes.
@@ -41,7 +41,7 @@ def wait_for_removed_pods(context: LoadContext, subject: Workload) -> None:
     wait_until(are_forgotten, lag_s + MAX_SHUTDOWN_S)
 
 
-def record(context: LoadContext, subject: Workload, peak_start: float) -> None:
+def record(context: LoadContext, subject: SampledDeployment, peak_start: float) -> None:
     """Store in the context how many pods were Ready over time according to Prometheus, if it has that data.
 
     `peak_start` is the monotonic time at which the peak load began.
@@ -62,7 +62,7 @@ def record(context: LoadContext, subject: Workload, peak_start: float) -> None:
         context.ready_in_prometheus = replace(pods, times=[at - peak_at + peak_start for at in pods.times])
 
 
-def evaluate(recording: Recording, evaluation: Evaluation, direction: Literal["up", "down"]) -> None:
+def evaluate(recording: LoadRecording, evaluation: Evaluation, direction: Literal["up", "down"]) -> None:
     """Add the figure of the Ready pods that Prometheus saw added or removed.
 
     Without data the figure is informational, unless the user named a Prometheus that could not be queried.

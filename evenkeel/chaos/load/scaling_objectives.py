@@ -15,7 +15,7 @@ from contextlib import suppress
 import msgspec
 
 from evenkeel.audit.application.probes import period_s
-from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.load.sampler import SampledDeployment
 from evenkeel.kube.metrics_api import metrics_deployment
 from evenkeel.kube.objects.pod import Container, Pod
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
@@ -82,7 +82,7 @@ def describe_sum(waits: Waits) -> str:
     return "the objective is " + " + ".join(f"{step} {seconds:g} s" for step, seconds in waits.items() if seconds)
 
 
-def read_settings(rest: Rest, workload: Workload) -> ScalingSettings:
+def read_settings(rest: Rest, workload: SampledDeployment) -> ScalingSettings:
     """Return the settings for a Deployment and its autoscaler, with the flags that the cluster shows.
 
     Raises:

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, ClassVar
 
 from evenkeel.chaos.load.evaluation import Evaluation
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.recording import LoadRecording
 
 if TYPE_CHECKING:
     from evenkeel.chaos.load.context import LoadContext
@@ -43,5 +43,5 @@ class LoadScenario(ABC):
         """
 
     @abstractmethod
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         """Add the scenario's figures to `evaluation`. They belong to the first control until `control` is changed."""

@@ -19,10 +19,10 @@ from evenkeel.chaos.load import own_service, scale_down_window, scaling_confirma
 from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.load.recording import CPU_WAIT, ServiceRecording
-from evenkeel.chaos.load.sampler import Workload, WorkloadSample
+from evenkeel.chaos.load.sampler import SampledDeployment, WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import total_s
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
-from evenkeel.chaos.load.traffic import MAX_DURATION_S, RunningTraffic, Traffic
+from evenkeel.chaos.load.traffic import MAX_DURATION_S, LoadTraffic, RunningTraffic
 from evenkeel.kube.clusters.pressure import CpuUsage
 from evenkeel.kube.objects.metrics import PodMetrics
 from evenkeel.kube.objects.pod import PodSpec
@@ -64,7 +64,7 @@ class Surge:
         NotApplicableError: The Deployment's autoscaler can't be driven by requests.
     """
 
-    def __init__(self, context: LoadContext, subject: Workload, latency_target_s: float) -> None:
+    def __init__(self, context: LoadContext, subject: SampledDeployment, latency_target_s: float) -> None:
         self._context = context
         self._subject = subject
         self._latency_target_s = latency_target_s
@@ -139,7 +139,7 @@ class Surge:
             self._wait_for_minimum()
         scaling_confirmation.wait_for_removed_pods(self._context, self._subject)
 
-    def _start(self, traffic: Traffic) -> RunningTraffic:
+    def _start(self, traffic: LoadTraffic) -> RunningTraffic:
         """Start `traffic` with one user, and wait until its requests succeed. Raises `LoadTestError` otherwise."""
         locust = self._context.start_traffic(self._subject.deployment, traffic)
 

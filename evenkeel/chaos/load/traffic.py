@@ -38,7 +38,7 @@ class TrafficError(Exception):
     """The traffic was refused, or Locust did not start."""
 
 
-class Traffic(msgspec.Struct, frozen=True, kw_only=True):
+class LoadTraffic(msgspec.Struct, frozen=True, kw_only=True):
     """The settings of one Locust run: user class, load shape, host and rates.
 
     `parameters` are further options of the files in loadtests/, without dashes. True stands for a flag.
@@ -87,7 +87,7 @@ class Traffic(msgspec.Struct, frozen=True, kw_only=True):
                     f"{value:g} {unit} is outside the limits of a load test: choose a value between 0 and {limit:g}"
                 )
 
-    def without_secrets(self) -> Traffic:
+    def without_secrets(self) -> LoadTraffic:
         """Return a copy that is safe to store: without a password in its host, and without paths or their queries."""
         return replace(self, host=redact.address(self.host), parameters={}, locustfile=None)
 
@@ -108,7 +108,7 @@ class RunningTraffic:
         LocustfileError: The user class is unknown.
     """
 
-    def __init__(self, traffic: Traffic) -> None:
+    def __init__(self, traffic: LoadTraffic) -> None:
         self.traffic = traffic
         self.failure = ""  # how Locust had failed when it was stopped
         self._stopped_at = math.inf  # when `stop` was called, if Locust was still running then

@@ -6,12 +6,12 @@ from collections.abc import Collection, Iterator
 
 from evenkeel.base.result.plan import Invariant, Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
-from evenkeel.chaos.clients.prober.sample import ERRORS, Outcome
+from evenkeel.chaos.clients.prober.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.clients.probes.service_requests import HANG_S
 from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.prove import needs
 from evenkeel.chaos.prove.durations import PROPAGATION_S
-from evenkeel.chaos.prove.model import Application, Call
+from evenkeel.chaos.prove.model import Application, ServiceCall
 from evenkeel.chaos.prove.scene import Scene, summary
 from evenkeel.chaos.prove.trial import Sighting, Trial
 from evenkeel.report.wording import count
@@ -38,7 +38,7 @@ def _long_timeout(scene: Scene) -> Iterator[Sighting]:
     until = scene.first_trouble(caller) - PROPAGATION_S
     if requests := next(filter(None, (needs.hanging(trial, witness, until) for witness in witnesses)), None):
         evidence = f"{requests.label} got no response within {HANG_S:g} s"
-        yield scene.sighting(None, Kind.MISSING_TIMEOUT, evidence, requests, error=ERRORS[Outcome.TIMEOUT])
+        yield scene.sighting(None, Kind.MISSING_TIMEOUT, evidence, requests, error=ERRORS[ProbeOutcome.TIMEOUT])
 
 
 def _undeclared_dependency(scene: Scene) -> Iterator[Sighting]:
@@ -66,7 +66,7 @@ def _coupled_start(scene: Scene) -> Iterator[Sighting]:
     yield scene.sighting(None, Kind.COUPLED_START, evidence)
 
 
-def started_without(trial: Trial, application: Application, call: Call) -> list[PodLife]:
+def started_without(trial: Trial, application: Application, call: ServiceCall) -> list[PodLife]:
     """Return the caller's new pods that were created early enough to show how they start without the dependency."""
     needed_s = SLOW_START * application.services[call.caller].start_s if call.serves else 0.0
     return [pod for pod in trial.new_pods(call.caller) if pod.created + needed_s < trial.lifted]

@@ -10,7 +10,7 @@ from msgspec import structs
 
 from evenkeel.base.result.plan import Invariant, Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
-from evenkeel.chaos.clients.prober.sample import ERRORS, Outcome
+from evenkeel.chaos.clients.prober.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.clients.probes.service_requests import HANG_S
 from evenkeel.chaos.prove import invariants, needs
 from evenkeel.chaos.prove.durations import PROPAGATION_S
@@ -42,7 +42,7 @@ def explain(scene: Scene, violation: Sighting) -> Sighting:
         return replace(violation, weakness=structs.replace(weakness, kind=cause.kind, evidence=cause.evidence))
     blamed = weakness.service, weakness.dependency
     sighting = scene.sighting(weakness.invariant, cause.kind, cause.evidence, cause.requests, blamed)
-    return replace(sighting, error=ERRORS[Outcome.TIMEOUT]) if cause.kind is Kind.MISSING_TIMEOUT else sighting
+    return replace(sighting, error=ERRORS[ProbeOutcome.TIMEOUT]) if cause.kind is Kind.MISSING_TIMEOUT else sighting
 
 
 def _of_failed_requests(scene: Scene, _: Sighting) -> Cause | None:

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from evenkeel.base.result.plan import Invariant, Weakness, WeaknessKind
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.starvation import MAX_CPU_WAIT
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.prove.model import Application
 from evenkeel.chaos.prove.scene import summary
 from evenkeel.chaos.prove.trial import Requests, Sighting, Trial, outcome
@@ -63,7 +63,7 @@ def _has_slowed_down(trial: Trial, requests: Requests) -> bool:
     """Return whether at least two calls during the trial timed out, or were much slower than before the fault."""
     before = [call.duration_s for call in requests.history.calls if call.ok and call.end < trial.injected]
     slow_s = max(SLOW_S, SLOWDOWN * max(before, default=0.0))
-    return sum(call.duration_s > slow_s or outcome(call) is Outcome.TIMEOUT for call in trial.calls(requests)) > 1
+    return sum(call.duration_s > slow_s or outcome(call) is ProbeOutcome.TIMEOUT for call in trial.calls(requests)) > 1
 
 
 def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:

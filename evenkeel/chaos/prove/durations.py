@@ -9,9 +9,9 @@ from math import inf
 
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import Stage, Subject
-from evenkeel.chaos.prove.model import Application, Kind, PlannedFault, Service
-from evenkeel.chaos.prove.scenarios import PROCEDURES, Step
-from evenkeel.chaos.prove.trial import STEADY_S
+from evenkeel.chaos.prove.model import Application, FaultKind, PlannedFault, Service
+from evenkeel.chaos.prove.scenarios import PROCEDURES, ScenarioStep
+from evenkeel.chaos.prove.trial import CLIENT_STEADY_S
 from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S
 
 OVERHEAD_S = 5.0
@@ -34,13 +34,18 @@ MAX_CONTROL_PLANE_OBSERVATION_S = 90.0
 MIN_HOLD_S = 14.0  # long enough for the first requests of a silence to reach a probe pod's timeout
 MAX_HOLD_S = 100.0
 # How long refused calls are observed at the end of a silence. They begin a second earlier, so queued requests can end.
-REFUSAL_S = 3.5
+FINAL_REFUSAL_S = 3.5
 PROBE_MARGIN_S = 3.0
 ONSET_FACTOR = 1.5
 MIN_START_TIMEOUT_S = 15.0
 DNS_CACHE_S = 31.0  # kubeadm lets CoreDNS cache a name for 30 s
 PROPAGATION_S = 2.0  # for a change of the endpoints to reach the proxies
-_STEPS_S = {Step.INJECT: 2.0, Step.DOUBLE_REQUESTS: 3.0, Step.REFUSE: REFUSAL_S, Step.AWAIT_RESPONSES: 2 * STEADY_S}
+_STEPS_S = {
+    ScenarioStep.INJECT: 2.0,
+    ScenarioStep.DOUBLE_REQUESTS: 3.0,
+    ScenarioStep.REFUSE: FINAL_REFUSAL_S,
+    ScenarioStep.AWAIT_RESPONSES: 2 * CLIENT_STEADY_S,
+}
 _UNITS_S = {"h": 3600, "m": 60, "s": 1}
 
 
@@ -61,7 +66,7 @@ def with_duration(application: Application, fault: PlannedFault, slowdown: float
     return replace(fault, outage_s=outage_s, recovery_s=recovery_s, seconds=seconds)
 
 
-def hold_s(caller: Service, kind: Kind) -> float:
+def hold_s(caller: Service, kind: FaultKind) -> float:
     """Return for how many seconds a fault on the calls of `caller` stays in place.
 
     Unless the kind of fault has a fixed duration, that is long enough for each liveness and readiness probe of the
@@ -94,7 +99,7 @@ def slowest_start_s(application: Application, names: Collection[str]) -> float:
 def withdrawal_s(application: Application, services: Collection[str]) -> float:
     """Return the time from removing the endpoints of these Services (NAMESPACE/NAME) until calls steadily fail."""
     is_headless = any(not service.headless.isdisjoint(services) for service in application.services.values())
-    return (DNS_CACHE_S if is_headless else PROPAGATION_S) + STEADY_S
+    return (DNS_CACHE_S if is_headless else PROPAGATION_S) + CLIENT_STEADY_S
 
 
 def broken_callers(application: Application, fault: PlannedFault) -> set[str]:

@@ -15,7 +15,7 @@ from evenkeel.chaos.clients.probes import placements, routes, user_probes
 from evenkeel.chaos.context.application import Application, fixed_selector
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.conclusion.disruptions import Subject
+from evenkeel.chaos.experiment.conclusion.disruptions import ObservedRequest
 from evenkeel.chaos.experiment.observation import ObservationPlan
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.history.follower import FORBIDDEN, NODES_PATH
@@ -86,7 +86,7 @@ def _may_list_nodes(rest: Rest) -> bool:
 
 def _find_subjects(
     estimates: Estimates, settings: Settings, profile: Profile, rest: Rest, *, probe_pods: bool, all_chosen: bool
-) -> list[Subject]:
+) -> list[ObservedRequest]:
     """Return the probes to send: those with an external URL and, with `probe_pods`, those from inside the cluster.
 
     If `all_chosen` is true, probe pods also send health checks to each service that has no probe for them in the
@@ -134,7 +134,7 @@ def _find_subjects(
             other_ports = _tcp_ports(estimates.snapshot, name)[1:]
         for targets, is_inside in ((outside, False), (from_pods, True)):
             subjects += [
-                Subject(
+                ObservedRequest(
                     service.row,
                     replace(target, service=name),
                     _needs(rows, name),
@@ -170,7 +170,7 @@ def _tcp_ports(snapshot: Snapshot, name: str) -> tuple[int, ...]:
     return tuple(port.port for port in service.tcp_ports()) if service else ()
 
 
-def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Subject:
+def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> ObservedRequest:
     """Return the probe that looks up a name in the cluster's DNS.
 
     Real clients need a lookup before a request. The other probes go to addresses, so they would miss a DNS outage.
@@ -180,10 +180,10 @@ def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Subje
         if (service := ClusterDNS(snapshot, profile).service) is not None:
             needs = frozenset({"/".join(service.key)})
     row = rows.get(DNS_ROW) or Row(name=DNS_ROW, backend_summary="not read", shared=True)
-    return Subject(row, replace(routes.DNS_TARGET, service=DNS_ROW), needs, inside=True)
+    return ObservedRequest(row, replace(routes.DNS_TARGET, service=DNS_ROW), needs, inside=True)
 
 
-def _selectors(estimates: Estimates, subjects: list[Subject]) -> Mapping[str, LabelSelector]:
+def _selectors(estimates: Estimates, subjects: list[ObservedRequest]) -> Mapping[str, LabelSelector]:
     """Return the pod selector of each probed Service and of each Service that it needs, by NAMESPACE/NAME."""
     names = {name for subject in subjects for name in (subject.row.name, *subject.needs) if "/" in name}
     services = {name: estimates.snapshot.get_object(Service, *name.split("/", 1)) for name in names}

@@ -33,16 +33,16 @@ from evenkeel.chaos.faults.network import dns_failure, edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove import control_group, durations, experiments, services
-from evenkeel.chaos.prove.durations import LONG_BASELINE_S, REFUSAL_S, RESPOND_WITHIN_S, WATCH_S
+from evenkeel.chaos.prove.durations import FINAL_REFUSAL_S, LONG_BASELINE_S, RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.eviction_wait import EvictionWait
 from evenkeel.chaos.prove.evidence import OutputReader
 from evenkeel.chaos.prove.experiments import Prepared
 from evenkeel.chaos.prove.fault_history import has_lasting_damage
 from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
 from evenkeel.chaos.prove.repair import Repairer
-from evenkeel.chaos.prove.scenarios import PAUSE_S, Step
-from evenkeel.chaos.prove.traffic import Traffic
-from evenkeel.chaos.prove.trial import STEADY_S, Trial
+from evenkeel.chaos.prove.scenarios import PAUSE_S, ScenarioStep
+from evenkeel.chaos.prove.traffic import PlanTraffic
+from evenkeel.chaos.prove.trial import CLIENT_STEADY_S, Trial
 from evenkeel.chaos.result import checked
 from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -106,7 +106,7 @@ class _Performance:
 class Executor:
     """Runs faults while the clients of `traffic` send requests. Errors are recorded in the histories of the blocks."""
 
-    traffic: Traffic
+    traffic: PlanTraffic
     repairer: Repairer
     output: OutputReader | None = None
 
@@ -251,7 +251,7 @@ class Executor:
             time.sleep(LONG_BASELINE_S)
             for client in traffic.requests():
                 traffic.add_undisturbed(client, start, inf)
-        traffic.forget(time.monotonic() - 2 * STEADY_S)
+        traffic.forget(time.monotonic() - 2 * CLIENT_STEADY_S)
         traffic.forget_work(self.repairer.undisturbed_since)
         return names
 
@@ -272,33 +272,33 @@ class Executor:
                 performance.unused = _unused(performance.block, fault, self.traffic.pods())
         return performance
 
-    def _take(self, step: Step, performance: _Performance) -> None:
-        """Carry out one step of the scenario. `Step` describes each of them."""
+    def _take(self, step: ScenarioStep, performance: _Performance) -> None:
+        """Carry out one step of the scenario. `ScenarioStep` describes each of them."""
         application, fault, block = performance.application, performance.fault, performance.block
         match step:
-            case Step.DOUBLE_REQUESTS:
+            case ScenarioStep.DOUBLE_REQUESTS:
                 performance.stack.enter_context(self.traffic.doubled([subject.service for subject in fault.subjects]))
-            case Step.INJECT:
+            case ScenarioStep.INJECT:
                 self._inject(performance, lambda: None)
-            case Step.INJECT_IN_BURST:
+            case ScenarioStep.INJECT_IN_BURST:
                 self._inject(performance, partial(self._burst, performance))
-            case Step.INJECT_WITHOUT_DEPENDENCY:
+            case ScenarioStep.INJECT_WITHOUT_DEPENDENCY:
                 called = application.called_services(fault)
                 self._inject(performance, partial(self._wait_until_unreachable, block, application, called))
-            case Step.BURST:
+            case ScenarioStep.BURST:
                 self._burst(performance)
-            case Step.PAUSE:
+            case ScenarioStep.PAUSE:
                 _hold(block, block.run.times.injected + PAUSE_S)
-            case Step.HOLD:
+            case ScenarioStep.HOLD:
                 _hold(block, performance.in_place + fault.recovery_s)
-            case Step.REFUSE:
+            case ScenarioStep.REFUSE:
                 block.run_to_end()
-                _hold(block, time.monotonic() + REFUSAL_S)
-            case Step.AWAIT_RECOVERY:
+                _hold(block, time.monotonic() + FINAL_REFUSAL_S)
+            case ScenarioStep.AWAIT_RECOVERY:
                 self._await_recovery(performance)
-            case Step.AWAIT_RESPONSES:
+            case ScenarioStep.AWAIT_RESPONSES:
                 self._await_responses(performance)
-            case Step.AWAIT_QUIET:
+            case ScenarioStep.AWAIT_QUIET:
                 self.pause_before_rollback(block, application, fault)
             case _:
                 assert_never(step)
@@ -364,7 +364,7 @@ class Executor:
         """Wait until any outage has clearly ended, so that the rollback neither ends it nor prolongs it."""
         services = self._expected_to_recover(application, fault)
         if fault.hits_nodes:  # a replacement has just become Ready, and its first responses may be late
-            _hold(block, time.monotonic() + 2 * STEADY_S)
+            _hold(block, time.monotonic() + 2 * CLIENT_STEADY_S)
         for _ in attempts(RESPOND_WITHIN_S + EPISODE_GAP_S, PAUSE_POLL_S):
             block.run.monitor.check()
             awaited = (requests for requests in self.traffic.requests() if requests.service in services)

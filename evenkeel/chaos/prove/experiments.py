@@ -20,7 +20,7 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.network.edge_resolution import is_ip_address
 from evenkeel.chaos.prove import durations
 from evenkeel.chaos.prove.durations import RESPOND_WITHIN_S
-from evenkeel.chaos.prove.model import Application, Kind, PlannedFault
+from evenkeel.chaos.prove.model import Application, FaultKind, PlannedFault
 from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits
 from evenkeel.kube.rest import Rest
 
@@ -39,12 +39,12 @@ class Prepared(NamedTuple):
     fault: Fault
 
 
-def experiment_for(kind: Kind) -> tuple[Experiment, Fault]:
+def experiment_for(kind: FaultKind) -> tuple[Experiment, Fault]:
     """Return the experiment and the fault of the catalogue that a planned fault of this kind uses."""
     return runner.find_experiment(PROCEDURES[kind].fault, PROCEDURES[kind].variant)
 
 
-def is_namespaced(kind: Kind) -> bool:
+def is_namespaced(kind: FaultKind) -> bool:
     """Return whether a fault of this kind needs no rights beyond the application's namespace."""
     return experiment_for(kind)[1].requirements.namespaced
 
@@ -170,7 +170,7 @@ def _timed(experiment: Experiment, planned: PlannedFault, settings: Settings, re
     )
 
 
-def dry_run(application: Application, planned: PlannedFault, settings: Settings, *, may_wait: bool) -> runner.Plan:
+def dry_run(application: Application, planned: PlannedFault, settings: Settings, *, may_wait: bool) -> runner.DryRun:
     """Return what the fault would hit, and why it would be refused. Raises `ClusterError` or `ProfileError`.
 
     If `may_wait` is true, the preflight checks wait for the services in the blast radius to become healthy.

@@ -27,7 +27,7 @@ from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.prove import durations
 from evenkeel.chaos.prove.limits import journey_limit_s
 from evenkeel.chaos.prove.model import Application, PlannedFault
-from evenkeel.chaos.prove.trial import STEADY_S, Sighting, Trial
+from evenkeel.chaos.prove.trial import CLIENT_STEADY_S, Sighting, Trial
 from evenkeel.chaos.result import Check, Result, Target, Verdict
 
 CALLER_KIND = "caller"
@@ -173,7 +173,7 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
             if requests.journey and journey_s < inf
             else application.limit_s(requests.service, trial.fault.kind)
         )
-        sent = requests.history.between(trial.injected - 2 * STEADY_S, inf)
+        sent = requests.history.between(trial.injected - 2 * CLIENT_STEADY_S, inf)
         calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], requests.target)
         until = min(requests.history.end, *requests.history.in_flight, inf)
         target = outages.measure(

@@ -44,7 +44,7 @@ from evenkeel.chaos.prove import (
 from evenkeel.chaos.prove.comparison import CellOutcome
 from evenkeel.chaos.prove.confirmation import Weaknesses, with_acceptance
 from evenkeel.chaos.prove.diagnosis import diagnose
-from evenkeel.chaos.prove.model import Application, Call, PlannedFault
+from evenkeel.chaos.prove.model import Application, PlannedFault, ServiceCall
 from evenkeel.chaos.prove.repetition import is_repeated_by_rollback
 from evenkeel.chaos.prove.scenarios import JUDGED_BY_SILENCE
 from evenkeel.chaos.prove.scene import Scene
@@ -72,7 +72,7 @@ class Findings:
     overloads: int = 0
     _conclusions: list[Conclusion] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)  # of `_conclusions`, without the checks for weaknesses
-    _silenced: dict[tuple[str, str], Call] = field(default_factory=dict)  # the calls that have had a silence
+    _silenced: dict[tuple[str, str], ServiceCall] = field(default_factory=dict)  # the calls that have had a silence
     _steady: set[str] = field(default_factory=set)  # services that have responded
     _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
     _attempts: Counter[Subject] = field(default_factory=Counter)

@@ -9,7 +9,7 @@ from itertools import permutations
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Subject
-from evenkeel.chaos.prove.model import MAX_TARGETS, Application, Kind, PlannedFault, hits_nodes
+from evenkeel.chaos.prove.model import MAX_TARGETS, Application, FaultKind, PlannedFault, hits_nodes
 from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits
 
 Options = Mapping[Subject, Sequence[str]]  # for each subject, the targets of which any one would test it
@@ -18,7 +18,7 @@ Rule = Callable[[Sequence[str]], bool]  # whether these targets may share a faul
 
 
 def group(
-    application: Application, kind: Kind, options: Options, alone: Collection[Subject] = ()
+    application: Application, kind: FaultKind, options: Options, alone: Collection[Subject] = ()
 ) -> list[PlannedFault]:
     """Return faults of one kind that test every subject on one of its `options`.
 
@@ -59,7 +59,7 @@ def _by_target(options: Options) -> dict[str, list[Subject]]:
     return subjects
 
 
-def _cover(kind: Kind, options: Options) -> list[PlannedFault]:
+def _cover(kind: FaultKind, options: Options) -> list[PlannedFault]:
     """Return few faults on nodes or zones that together test all subjects, by a greedy set cover.
 
     A target that is the only option of some subject is chosen first, because it may make other targets unnecessary.
@@ -76,7 +76,7 @@ def _cover(kind: Kind, options: Options) -> list[PlannedFault]:
     return faults
 
 
-def _of_services(application: Application, kind: Kind, by_target: Subjects) -> tuple[list[str], Rule]:
+def _of_services(application: Application, kind: FaultKind, by_target: Subjects) -> tuple[list[str], Rule]:
     """Return the services in the order in which to group them, and the rule for which may share a fault.
 
     A service and its dependency are never hit together, because a fault on one can hide or heal the damage to the
@@ -107,7 +107,7 @@ def _share_journey(application: Application, targets: Sequence[str]) -> bool:
     return any(sum(application.may_need(entries, [target]) for target in targets) > 1 for entries in journeys)
 
 
-def _of_calls(application: Application, kind: Kind, by_target: Subjects) -> tuple[list[str], Rule]:
+def _of_calls(application: Application, kind: FaultKind, by_target: Subjects) -> tuple[list[str], Rule]:
     """Return the calls in the order in which to group them, and the rule for which may share a fault.
 
     Calls may share a fault if none of their callers can reach another of the callers. In a silence, a path through one

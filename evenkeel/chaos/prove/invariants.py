@@ -15,7 +15,7 @@ from dataclasses import replace
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Invariant, Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.prove import needs
 from evenkeel.chaos.prove.durations import PROPAGATION_S, RESPOND_WITHIN_S, hold_beyond_s
@@ -155,7 +155,7 @@ def _harm_to_independent_requests(scene: Scene) -> Sighting | None:
     for requests in needs.independent(scene):
         failed = [call for call in trial.failures(requests) if trial.in_place <= call.start <= trial.lifted]
         if not requests.is_defined:  # the timeout is only a guess, so a late success is no failure
-            failed = [call for call in failed if outcome(call) is not Outcome.OK]
+            failed = [call for call in failed if outcome(call) is not ProbeOutcome.OK]
         if len(failed) >= MIN_CALLS and failed[-1].start - failed[0].start >= MIN_HARM_S:
             evidence = f"{summary(trial, requests)}, although they succeed while {scene.dependency} is unreachable"
             return scene.sighting(Invariant.ISOLATION, Kind.NOT_ISOLATED, evidence, requests, is_faint=False)

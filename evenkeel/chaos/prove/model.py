@@ -15,9 +15,9 @@ from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits, Procedure
 from evenkeel.model.impact.outage_limit import ServiceNames
 
 if TYPE_CHECKING:
-    Kind = Scenario | Stage
+    FaultKind = Scenario | Stage
 else:
-    Kind = str  # msgspec can't decode a union of two enums, so `PlannedFault` converts it
+    FaultKind = str  # msgspec can't decode a union of two enums, so `PlannedFault` converts it
 KUBERNETES_API = "default/kubernetes"
 WORKLOAD_KINDS = tuple(dict.fromkeys([*FAULT_KINDS, *workloads.TEMPLATE_KINDS]))
 MAX_TARGETS = 10
@@ -86,7 +86,7 @@ class Service:
 
 
 @dataclass(frozen=True)
-class Call:
+class ServiceCall:
     """A dependency of a service: another service, or an address outside the cluster."""
 
     caller: str
@@ -134,7 +134,7 @@ class Application:
     """The services under test by name, their calls, and the nodes of the cluster."""
 
     services: Mapping[str, Service]
-    calls: Sequence[Call] = ()
+    calls: Sequence[ServiceCall] = ()
     prerequisites: Mapping[str, Service] = field(default_factory=dict)  # by each of their Services; not under test
     zones: Mapping[str, str] = field(default_factory=dict)  # by node; empty for a node without a zone
     control_planes: frozenset[str] = frozenset()
@@ -142,7 +142,7 @@ class Application:
     owns_cluster: bool = False  # the run has created the cluster for it
     max_starts: int = MAX_TARGETS  # the most workloads that may start pods at once
     failing: frozenset[str] = frozenset()  # the services whose requests fail without a fault
-    unavailable: Mapping[Kind, str] = field(default_factory=dict)  # why this cluster or account has no such fault
+    unavailable: Mapping[FaultKind, str] = field(default_factory=dict)  # why this cluster or account has no such fault
     clients: Clients | None = None  # None: they are assumed to measure everything
     is_whole: bool = False  # it has all services of its namespaces
     acceptance: Acceptance = field(default_factory=Acceptance, compare=False)
@@ -171,7 +171,7 @@ class Application:
         lookups = [Subject(call.caller, stage=Stage.DNS) for call in self.calls if self.is_whole]
         return list(dict.fromkeys([*stages, *own, *crashes, *lookups, *cells]))
 
-    def loss_stage(self, call: Call) -> Stage:
+    def loss_stage(self, call: ServiceCall) -> Stage:
         """Return the stage that tests the abrupt loss of the call's dependency.
 
         Usually a pod of the dependency vanishes. A prerequisite only has its container restarted, because a new pod
@@ -187,7 +187,7 @@ class Application:
         """Return whether the call that `subject` names is known."""
         return any(call.ends == (subject.service, subject.dependency) for call in self.calls)
 
-    def call(self, subject: Subject) -> Call:
+    def call(self, subject: Subject) -> ServiceCall:
         """Return the call that `subject` names. Raises `KeyError` if there is none."""
         return {call.ends: call for call in self.calls}[subject.service, subject.dependency]
 
@@ -196,7 +196,7 @@ class Application:
         cells = self.services[subject.service].row.cells if subject.service in self.services else ()
         return next((cell for cell in cells if cell.scenario is subject.scenario), None)
 
-    def limit_s(self, service: str, kind: Kind) -> float | None:
+    def limit_s(self, service: str, kind: FaultKind) -> float | None:
         """Return the longest outage that the policy allows a service in a fault of this kind, if it has a limit."""
         cell = self.cell(Subject(service, kind)) if isinstance(kind, Scenario) else None
         return None if cell is None else cell.allowed_s
@@ -206,7 +206,7 @@ class Application:
         names = (subject.service, subject.dependency)
         return "+".join(self.services[name].revision for name in names if name in self.services)
 
-    def needs(self, service: str, *, blocked: Collection[Call] = (), with_soft: bool = False) -> set[str]:
+    def needs(self, service: str, *, blocked: Collection[ServiceCall] = (), with_soft: bool = False) -> set[str]:
         """Return the service and all that it calls, directly or not, without following the `blocked` calls."""
         calls = [call for call in self.calls if (with_soft or not call.soft) and call not in blocked]
         reached = {service}
@@ -300,11 +300,11 @@ class Aim(NamedTuple):
     of etcd's leader.
     """
 
-    kind: Kind
+    kind: FaultKind
     target: str
 
 
-def hits_nodes(kind: Kind) -> bool:
+def hits_nodes(kind: FaultKind) -> bool:
     """Return whether a fault of this kind disrupts nodes, and not only pods or their calls."""
     return isinstance(kind, Scenario) and not kind.traits.hits_one_workload
 
@@ -320,7 +320,7 @@ def own_target(subject: Subject) -> str:
 class PlannedFault:
     """One fault with its targets, as in `Aim`, and the subjects that it tests."""
 
-    kind: Kind
+    kind: FaultKind
     targets: tuple[str, ...]
     subjects: tuple[Subject, ...]
     outage_s: float = 0.0  # the longest estimated outage; infinite if one does not end by itself

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from math import inf
 
 from evenkeel.base.result.plan import Stage
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.probes.service_requests import HANG_S
 from evenkeel.chaos.history.calls import Call
-from evenkeel.chaos.prove.durations import PROPAGATION_S, REFUSAL_S
+from evenkeel.chaos.prove.durations import FINAL_REFUSAL_S, PROPAGATION_S
 from evenkeel.chaos.prove.scene import Scene
 from evenkeel.chaos.prove.trial import MIN_CALLS, Requests, Trial, mostly, outcome
 
@@ -36,7 +36,7 @@ def independent(scene: Scene) -> list[Requests]:
 
 def _succeeds_without(trial: Trial, requests: Requests) -> bool:
     """Return whether all calls of a client succeeded, either throughout the silence or during its final refusal."""
-    starts = (trial.in_place, trial.lifted - REFUSAL_S)
+    starts = (trial.in_place, trial.lifted - FINAL_REFUSAL_S)
     periods = (requests.started_between(start, trial.lifted - LAST_CALLS_S) for start in starts)
     return any(
         len(sent) >= MIN_CALLS and all(call.ok for call in sent) and sent[MIN_CALLS - 1].end < trial.lifted
@@ -62,7 +62,7 @@ def hanging(trial: Trial, service: str, until: float = inf) -> Requests | None:
     Later calls don't count: they may only have queued behind calls that do time out.
     """
     for requests, sent in _first_calls(trial, service, until):
-        if mostly(outcome(call) is Outcome.TIMEOUT for call in sent):
+        if mostly(outcome(call) is ProbeOutcome.TIMEOUT for call in sent):
             return requests
     return None
 
@@ -76,8 +76,8 @@ def falling_back_late(scene: Scene) -> Requests | None:
     until = scene.first_trouble(scene.service) - PROPAGATION_S
     for requests, sent in _first_calls(scene.trial, scene.service, until):
         outcomes = Counter(outcome(call) for call in sent if call.error)
-        were_late = (bool(call.error) and outcome(call) in (Outcome.OK, Outcome.TIMEOUT) for call in sent)
-        if requests.is_defined and outcomes[Outcome.OK] and mostly(were_late):
+        were_late = (bool(call.error) and outcome(call) in (ProbeOutcome.OK, ProbeOutcome.TIMEOUT) for call in sent)
+        if requests.is_defined and outcomes[ProbeOutcome.OK] and mostly(were_late):
             return requests
     return None
 

@@ -47,7 +47,7 @@ from evenkeel.chaos.prove.replanning import Replanner
 from evenkeel.chaos.prove.scenarios import PROCEDURES
 from evenkeel.chaos.prove.scope import Scope, rights_advice
 from evenkeel.chaos.prove.services import results as service_results
-from evenkeel.chaos.prove.traffic import Traffic
+from evenkeel.chaos.prove.traffic import PlanTraffic
 from evenkeel.chaos.prove.trial import Sighting
 from evenkeel.chaos.prove.urgency import current_results
 from evenkeel.chaos.result import FAIL, PASS, Result
@@ -116,7 +116,7 @@ class PlanRun:
         advice = rights_advice(settings, scope, self.estimates.application)
         self._replanner = Replanner(settings, deadline, self._earlier, scope.required, advice)
         self._replanner.unavailable.update(scope.untestable.items())
-        self._traffic = Traffic(settings, self.estimates.application)
+        self._traffic = PlanTraffic(settings, self.estimates.application)
         self._repairer = Repairer(settings, self._traffic, lambda: self._replanner.remaining_s > 0)
         output = OutputReader(self._traffic.context) if settings.load_profile().quote_logs else None
         self._executor = Executor(self._traffic, self._repairer, output)
@@ -202,7 +202,7 @@ class PlanRun:
         """Stop the clients, and remove their pods."""
         self._traffic.close()
 
-    def dry_runs(self) -> list[runner.Plan]:
+    def dry_runs(self) -> list[runner.DryRun]:
         """Return what each fault of the plan would hit."""
         return [self._replanner.dry_run(self.application, fault) for fault in self.plan.faults]
 

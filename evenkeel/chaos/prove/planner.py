@@ -10,7 +10,7 @@ from math import inf
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Subject, Tested, Untested
 from evenkeel.chaos.prove import durations, grouping, services
-from evenkeel.chaos.prove.model import Aim, Application, Kind, Plan, PlannedFault
+from evenkeel.chaos.prove.model import Aim, Application, FaultKind, Plan, PlannedFault
 from evenkeel.chaos.prove.targets import UnsupportedError, targets_for
 from evenkeel.chaos.prove.urgency import urgency
 
@@ -23,12 +23,12 @@ class Constraints:
 
     seconds: float = inf
     refused: Mapping[Aim, tuple[Omission, str]] = field(default_factory=dict)
-    unavailable: Mapping[Kind, str] = field(default_factory=dict)  # why the cluster has no such fault
+    unavailable: Mapping[FaultKind, str] = field(default_factory=dict)  # why the cluster has no such fault
     alone: Collection[Subject] = ()  # these must not share a fault
     first: Collection[Subject] = ()  # their faults are repetitions, which come first
-    required: Collection[Kind] = ()  # a repetition of such a fault is outside the time limit
-    due: Collection[Kind] = ()  # one fault of each of these kinds is outside the time limit
-    slowdowns: Mapping[Kind, float] = field(default_factory=dict)  # measured over estimated duration
+    required: Collection[FaultKind] = ()  # a repetition of such a fault is outside the time limit
+    due: Collection[FaultKind] = ()  # one fault of each of these kinds is outside the time limit
+    slowdowns: Mapping[FaultKind, float] = field(default_factory=dict)  # measured over estimated duration
     results: Mapping[Subject, Tested] = field(default_factory=dict)  # of earlier runs, and not expired
 
 
@@ -65,9 +65,9 @@ def make_plan(application: Application, subjects: Iterable[Subject], constraints
 
 def _options(
     application: Application, subjects: Iterable[Subject], constraints: Constraints
-) -> tuple[dict[Kind, dict[Subject, list[str]]], list[Untested]]:
+) -> tuple[dict[FaultKind, dict[Subject, list[str]]], list[Untested]]:
     """Return the permitted targets of each subject by kind, and the subjects that have none."""
-    options: dict[Kind, dict[Subject, list[str]]] = defaultdict(dict)
+    options: dict[FaultKind, dict[Subject, list[str]]] = defaultdict(dict)
     untested = []
     refused = constraints.refused
     for subject in subjects:

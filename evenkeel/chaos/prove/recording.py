@@ -13,7 +13,7 @@ from evenkeel.base.result.plan import Tested
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.report import origin, runs
-from evenkeel.report.writer import Header, RunWriter
+from evenkeel.report.writer import RunHeader, RunWriter
 
 
 def earlier_results(snapshot: Snapshot, settings: Settings) -> list[Tested]:
@@ -42,7 +42,7 @@ def start_run(snapshot: Snapshot, settings: Settings) -> RunWriter:
     """Begin an empty run, in a new directory unless the settings name one. Raises `OSError` if that isn't writable."""
     directory = Path(settings.run_directory) if settings.run_directory else runs.new_run_directory()
     writer = RunWriter(directory, origin.collect())
-    writer.set_header(Header(snapshot.cluster, profile_header(settings.load_profile())))
+    writer.set_header(RunHeader(snapshot.cluster, profile_header(settings.load_profile())))
     writer.save()
     writer.render()
     writer.mark_as_latest()

@@ -17,7 +17,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove import durations, health
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.scenarios import Hits
-from evenkeel.chaos.prove.traffic import Traffic
+from evenkeel.chaos.prove.traffic import PlanTraffic
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -37,7 +37,7 @@ class Repairer:
     """
 
     settings: Settings
-    traffic: Traffic
+    traffic: PlanTraffic
     has_time: Callable[[], bool] = lambda: True  # whether the run has time left to search for a cure
     was_interrupted: Callable[[], bool] = lambda: False
     rolled_out: Collection[str] = ()  # the plan replaces their pods anyway, so they may be restarted while healthy

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from math import inf
 
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.probes.service_requests import is_by_name
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.pod_lives import PodLife
@@ -13,7 +13,7 @@ from evenkeel.chaos.prove.durations import PROPAGATION_S
 from evenkeel.chaos.prove.trial import REJECTIONS, Requests, Trial, outcome
 
 EXIT_REPORT_S = 3.0  # from a container's exit until the API shows it
-_RESPONSES = (*REJECTIONS, Outcome.NOT_SERVING, Outcome.OK)  # a pod was reached, and responded
+_RESPONSES = (*REJECTIONS, ProbeOutcome.NOT_SERVING, ProbeOutcome.OK)  # a pod was reached, and responded
 
 
 @dataclass(frozen=True)
@@ -42,10 +42,12 @@ class Replacement:
         if requests.service != self.service or requests.target is None or not requests.is_stateless:
             return []
         # An address that a resolver has cached, or that no longer exists, is not the new pod's doing.
-        reached = _RESPONSES if is_by_name(requests.target) else (*_RESPONSES, Outcome.REFUSED, Outcome.CLOSED)
+        reached = (
+            _RESPONSES if is_by_name(requests.target) else (*_RESPONSES, ProbeOutcome.REFUSED, ProbeOutcome.CLOSED)
+        )
         failed = [call for call in self.trial.failures(requests) if self.after_start_s(call) < inf]
         begins_when_ready = any(self.after_start_s(call) <= 2 * PROPAGATION_S for call in failed)
-        rejected = [call for call in failed if outcome(call) is not Outcome.OK]
+        rejected = [call for call in failed if outcome(call) is not ProbeOutcome.OK]
         if not begins_when_ready or (rejected and all(map(self.was_rejected_during_start, rejected))):
             return []
         return [
@@ -62,7 +64,7 @@ class Replacement:
 
     def is_cold_start(self, call: Call) -> bool:
         """Return whether a response was right but late, and among the first that a new pod can have given."""
-        return outcome(call) is Outcome.OK and self.after_start_s(call) <= PROPAGATION_S
+        return outcome(call) is ProbeOutcome.OK and self.after_start_s(call) <= PROPAGATION_S
 
     def may_have_reached_stopping_pod(self, call: Call) -> bool:
         """Return whether a request on a new connection may have been on a pod after its deletion."""
@@ -70,7 +72,7 @@ class Replacement:
 
     def is_cut(self, requests: Requests, call: Call) -> bool:
         """Return whether a stopping pod explains a failure, and a starting one does not."""
-        is_late = outcome(call) is Outcome.OK  # as the first requests to a new pod may be
+        is_late = outcome(call) is ProbeOutcome.OK  # as the first requests to a new pod may be
         return not is_late and any(self._is_cut_by(pod, requests, call) for pod in self._stopped)
 
     def _is_cut_by(self, pod: PodLife, requests: Requests, call: Call) -> bool:

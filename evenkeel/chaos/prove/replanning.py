@@ -10,7 +10,7 @@ from evenkeel.base.result.plan import Omission, Subject, Tested
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove import experiments
-from evenkeel.chaos.prove.model import Aim, Application, Kind, Plan, PlannedFault, hits_nodes
+from evenkeel.chaos.prove.model import Aim, Application, FaultKind, Plan, PlannedFault, hits_nodes
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.urgency import current_results
 
@@ -25,7 +25,7 @@ class Replanner:
         settings: Settings,
         deadline: float,
         earlier: Sequence[Tested],
-        required: Collection[Kind],
+        required: Collection[FaultKind],
         rights_advice: str,
     ) -> None:
         self._settings = settings
@@ -34,12 +34,12 @@ class Replanner:
         self._required = required
         self._due = set(required)
         self._refused: dict[Aim, tuple[Omission, str]] = {}
-        self.unavailable: dict[Kind, str] = {}
+        self.unavailable: dict[FaultKind, str] = {}
         self._rights_advice = rights_advice
         self._unhealthy = {NODES}  # no dry run waits for these services again, nor for nodes that were never healthy
         self._alone: set[Subject] = set()
-        self._slowdowns: dict[Kind, float] = {}
-        self._dry_runs: dict[tuple[Aim, ...], runner.Plan] = {}
+        self._slowdowns: dict[FaultKind, float] = {}
+        self._dry_runs: dict[tuple[Aim, ...], runner.DryRun] = {}
 
     @property
     def remaining_s(self) -> float:
@@ -99,7 +99,7 @@ class Replanner:
             elif dry_run.lacks_rights and not experiments.is_namespaced(kind):  # other rights depend on the workload
                 self.unavailable[kind] = self._rights_advice
 
-    def dry_run(self, application: Application, fault: PlannedFault) -> runner.Plan:
+    def dry_run(self, application: Application, fault: PlannedFault) -> runner.DryRun:
         """Return the fault's dry run, which is kept until the next fault has run."""
         aims = tuple(fault.aims)
         if aims not in self._dry_runs:

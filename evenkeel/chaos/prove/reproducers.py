@@ -18,7 +18,7 @@ from evenkeel.chaos.prove import durations, experiments
 from evenkeel.chaos.prove.experiments import possible_aliases
 from evenkeel.chaos.prove.invariants import MIN_HARM_S
 from evenkeel.chaos.prove.model import Application, Service
-from evenkeel.chaos.prove.scenarios import PAUSE_S, PROCEDURES, Hits, Step
+from evenkeel.chaos.prove.scenarios import PAUSE_S, PROCEDURES, Hits, ScenarioStep
 from evenkeel.chaos.prove.trial import FLAPPING_S, Sighting
 from evenkeel.report.plan import describe_weakness, remedy
 
@@ -210,45 +210,47 @@ def _steps(application: Application, sighting: Sighting, within: list[str]) -> l
     """Return the steps of the scenario as code. Each `with` statement encloses all later steps, and then `within`."""
     lines = within
     for step in reversed(PROCEDURES[sighting.subject.kind].steps):
-        if not (step is Step.AWAIT_RECOVERY and within):  # `within` has its own waits
+        if not (step is ScenarioStep.AWAIT_RECOVERY and within):  # `within` has its own waits
             lines = _step(application, sighting, step, lines)
     return lines
 
 
-def _step(application: Application, sighting: Sighting, step: Step, rest: list[str]) -> list[str]:
+def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest: list[str]) -> list[str]:
     """Return the code for one step of the scenario, followed by or enclosing the lines `rest`."""
     subject = sighting.subject
     service = application.services[subject.service]
     bursts = [f"{name}.burst()" for reference, name in _journeys(sighting).items() if reference in sighting.bursts]
     match step:
-        case Step.DOUBLE_REQUESTS:
+        case ScenarioStep.DOUBLE_REQUESTS:
             header = f"with {_call('probe', service.row.name)}:  # twice the load"
             return [header, *_indented(rest)] if service.app.service else rest
-        case Step.INJECT_IN_BURST if bursts:
+        case ScenarioStep.INJECT_IN_BURST if bursts:
             prepared = _fault(application, subject, start=False)
             return _block(f"{prepared} as fault", [*bursts, "fault.start()", *rest])
-        case Step.INJECT | Step.INJECT_IN_BURST:
+        case ScenarioStep.INJECT | ScenarioStep.INJECT_IN_BURST:
             return _block(f"{_fault(application, subject)} as fault", rest)
-        case Step.INJECT_WITHOUT_DEPENDENCY:
+        case ScenarioStep.INJECT_WITHOUT_DEPENDENCY:
             called, dependency = application.call(subject).service, application.services[subject.dependency]
             away = _call("patched", f"service/{called}", experiments.NO_ENDPOINTS, app=_app(dependency))
             wait = f"time.sleep({durations.withdrawal_s(application, [called]):.0f})  # until nothing leads to its pods"
-            return _block(away, [wait, *_step(application, sighting, Step.INJECT, rest)])
-        case Step.BURST:
+            return _block(away, [wait, *_step(application, sighting, ScenarioStep.INJECT, rest)])
+        case ScenarioStep.BURST:
             return [*bursts, *rest]
-        case Step.PAUSE:
+        case ScenarioStep.PAUSE:
             pause = f"time.sleep(max(0, fault.times.injected + {PAUSE_S:.0f} - time.monotonic()))"
             reason = f"# The burst begins {PAUSE_S:.0f} s after the injection began, while responses are still lost."
             return [reason, pause, *rest] if bursts else rest
-        case Step.HOLD:
+        case ScenarioStep.HOLD:
             return [f"time.sleep({_hold_s(sighting, service):.0f})", *rest]
-        case Step.AWAIT_RECOVERY if subject.stage is Stage.AWAY_AT_START:  # the new pod need not become Ready
+        case ScenarioStep.AWAIT_RECOVERY if subject.stage is Stage.AWAY_AT_START:  # the new pod need not become Ready
             return [f"time.sleep({durations.start_timeout_s(service):.0f})", "fault.stop()", *rest]
-        case Step.AWAIT_RECOVERY:
+        case ScenarioStep.AWAIT_RECOVERY:
             return [_recovery(subject.kind, service), *rest]
-        case Step.AWAIT_RESPONSES:
+        case ScenarioStep.AWAIT_RESPONSES:
             return [_RECOVERS, *rest] if sighting.weakness.invariant is Invariant.BOUNDED_WAITING else rest
-        case Step.REFUSE | Step.AWAIT_QUIET:  # the end of a test's block does as much as its assertions need
+        case (
+            ScenarioStep.REFUSE | ScenarioStep.AWAIT_QUIET
+        ):  # the end of a test's block does as much as its assertions need
             return rest
         case _:
             assert_never(step)

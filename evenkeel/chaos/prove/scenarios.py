@@ -23,7 +23,7 @@ class Hits(Enum):
     NODES = auto()
 
 
-class Step(Enum):
+class ScenarioStep(Enum):
     """One thing that is done in a scenario. What a step begins lasts until the last step has ended."""
 
     DOUBLE_REQUESTS = auto()  # send twice as many real requests to the services under test
@@ -45,7 +45,7 @@ class Procedure:
 
     hits: Hits
     fault: str
-    steps: Sequence[Step]
+    steps: Sequence[ScenarioStep]
     invariants: Collection[Invariant]
     variant: str = ""
     replaces_pods: bool = False  # so replacing the target's pods once more is no cure
@@ -58,12 +58,12 @@ class Procedure:
     @property
     def is_held(self) -> bool:
         """Whether it is a filter that stays for a set time. Any other fault stays until the recovery."""
-        return Step.HOLD in self.steps
+        return ScenarioStep.HOLD in self.steps
 
     @property
     def has_burst(self) -> bool:
         """Whether the calls of journeys overlap in it."""
-        return Step.BURST in self.steps or Step.INJECT_IN_BURST in self.steps
+        return ScenarioStep.BURST in self.steps or ScenarioStep.INJECT_IN_BURST in self.steps
 
 
 # These stages need the result of an earlier silence, which shows the requests that don't need the dependency.
@@ -71,11 +71,11 @@ JUDGED_BY_SILENCE = (Stage.SLOW, Stage.LOST_RESPONSES)
 PAUSE_S = LOSS_S - 4  # so that some calls of a burst lose a response, and then succeed by a retry
 DNS_HOLD_S = 34.0  # kubeadm lets CoreDNS cache a name for 30 s
 
-_RECOVER = (Step.INJECT, Step.AWAIT_RECOVERY)
-_MAINTAIN = (*_RECOVER, Step.AWAIT_QUIET)
-_KILL = (Step.INJECT_IN_BURST, Step.AWAIT_RECOVERY)
-_HOLD = (Step.INJECT, Step.HOLD)
-_HOLD_UNDER_LOAD = (Step.DOUBLE_REQUESTS, Step.INJECT, Step.BURST, Step.HOLD)
+_RECOVER = (ScenarioStep.INJECT, ScenarioStep.AWAIT_RECOVERY)
+_MAINTAIN = (*_RECOVER, ScenarioStep.AWAIT_QUIET)
+_KILL = (ScenarioStep.INJECT_IN_BURST, ScenarioStep.AWAIT_RECOVERY)
+_HOLD = (ScenarioStep.INJECT, ScenarioStep.HOLD)
+_HOLD_UNDER_LOAD = (ScenarioStep.DOUBLE_REQUESTS, ScenarioStep.INJECT, ScenarioStep.BURST, ScenarioStep.HOLD)
 
 _OF_PODS = (Invariant.RECOVERY, Invariant.INTEGRITY, Invariant.ISOLATION, Invariant.AVAILABILITY)
 _OF_NODES = (Invariant.RECOVERY, Invariant.AVAILABILITY)  # they hit too much to show where work was lost
@@ -87,14 +87,21 @@ PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
     ),
     Scenario.POD: Procedure(Hits.ITSELF, "pod-kill", _RECOVER, _OF_PODS, replaces_pods=True),
     Stage.SILENT: Procedure(
-        Hits.CALL, "dependency-block", (*_HOLD, Step.REFUSE), _OF_CALLS, "reset", is_about_callers=True
+        Hits.CALL, "dependency-block", (*_HOLD, ScenarioStep.REFUSE), _OF_CALLS, "reset", is_about_callers=True
     ),
     Stage.GONE: Procedure(Hits.DEPENDENCY, "pod-cut-off", _RECOVER, _OF_PODS, "deleted", replaces_pods=True),
     Stage.CRASH: Procedure(Hits.ITSELF, "container-kill", _KILL, _OF_PODS, restarts_container=True),
     Stage.LOST_RESPONSES: Procedure(
         Hits.CALL,
         "dependency-response-loss",
-        (Step.DOUBLE_REQUESTS, Step.INJECT, Step.PAUSE, Step.BURST, Step.HOLD, Step.AWAIT_RESPONSES),
+        (
+            ScenarioStep.DOUBLE_REQUESTS,
+            ScenarioStep.INJECT,
+            ScenarioStep.PAUSE,
+            ScenarioStep.BURST,
+            ScenarioStep.HOLD,
+            ScenarioStep.AWAIT_RESPONSES,
+        ),
         (*_OF_CALLS, Invariant.BOUNDED_WAITING),
         is_about_callers=True,
         hold_s=LOSS_S,
@@ -104,7 +111,7 @@ PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
     Stage.AWAY_AT_START: Procedure(
         Hits.DEPENDENCY,
         "pod-kill",  # of the caller
-        (Step.INJECT_WITHOUT_DEPENDENCY, Step.AWAIT_RECOVERY),
+        (ScenarioStep.INJECT_WITHOUT_DEPENDENCY, ScenarioStep.AWAIT_RECOVERY),
         [Invariant.RECOVERY],
         "delete",
         is_about_callers=True,

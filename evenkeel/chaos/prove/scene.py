@@ -9,7 +9,7 @@ from math import inf
 from typing import Any
 
 from evenkeel.base.result.plan import Invariant, Stage, Subject, Weakness, WeaknessKind
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.prove.durations import PROPAGATION_S
 from evenkeel.chaos.prove.model import Application, PlannedFault
@@ -116,7 +116,7 @@ class Scene:
         """Return the requests that got no response although all pods were Ready, so that a pod had accepted them."""
         end = self.first_trouble(service) - PROPAGATION_S
         sent = (call for requests in self.trial.of([service]) for call in self.trial.calls(requests))
-        return [call for call in sent if call.start <= end and outcome(call) is Outcome.TIMEOUT]
+        return [call for call in sent if call.start <= end and outcome(call) is ProbeOutcome.TIMEOUT]
 
 
 def scenes(trial: Trial, application: Application) -> Iterator[Scene]:

@@ -9,7 +9,7 @@ from evenkeel.base.profile import Profile
 from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Row, Strength
 from evenkeel.chaos.context.application import DAEMON_SET
-from evenkeel.chaos.prove.model import KUBERNETES_API, MAX_TARGETS, Application, Call, Service
+from evenkeel.chaos.prove.model import KUBERNETES_API, MAX_TARGETS, Application, Service, ServiceCall
 from evenkeel.kube.objects.cluster import Secret
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.snapshot.snapshot import Snapshot
@@ -127,7 +127,7 @@ def find_calls(
     written: Collection[Edge],
     known: Collection[Edge],
     measured: Collection[Edge],
-) -> list[Call]:
+) -> list[ServiceCall]:
     """Return the calls that `services` make, sorted by caller and dependency.
 
     `written` has the edges from manifests and declarations, and `known` has those from all sources, including
@@ -155,7 +155,7 @@ def find_calls(
         return services[caller].reads_secrets or (caller, KUBERNETES_API) in fault_references
 
     return [
-        Call(
+        ServiceCall(
             *key,
             measured=key in strengths,
             soft=strengths.get(key) is Strength.SOFT,

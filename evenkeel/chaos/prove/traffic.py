@@ -46,7 +46,7 @@ RECHECK_PATIENCE_S = 8.0
 DNS = replace(routes.DNS_TARGET, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
 
 
-class Traffic:
+class PlanTraffic:
     """Requests to every service, and the policy's journeys. Nothing is sent before `start`, or after `close`."""
 
     def __init__(self, settings: Settings, application: Application) -> None:

@@ -17,14 +17,14 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Subject, Weakness
 from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes import service_requests
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.prove.model import PlannedFault
 
-STEADY_S = 3.0  # a client is steady once its calls have succeeded for this long
+CLIENT_STEADY_S = 3.0  # a client is steady once its calls have succeeded for this long
 MIN_CALLS = 3  # the fewest calls from which a conclusion is drawn
 MIN_BYSTANDER_FAILURES = 5
 NOISE_FACTOR = 3  # failures count only if there are this many times more than the client has without a fault
@@ -33,7 +33,7 @@ NOISE_FACTOR = 3  # failures count only if there are this many times more than t
 FLAPPING_S = 15.0
 FLAPPING_CALLS = 60
 MOST = 0.8
-REJECTIONS = (Outcome.STATUS, Outcome.CONTENT)  # a pod has responded, but not as it should
+REJECTIONS = (ProbeOutcome.STATUS, ProbeOutcome.CONTENT)  # a pod has responded, but not as it should
 
 
 @dataclass(frozen=True)
@@ -110,23 +110,27 @@ class Requests:
 
     @property
     def _has_just_succeeded(self) -> bool:
-        """Whether the last `STEADY_S` seconds were measured, their calls all succeeded, and no call is overdue."""
-        history, latest = self.history, self._latest(STEADY_S)
+        """Whether the last `CLIENT_STEADY_S` seconds were measured, and none of their calls failed or is overdue."""
+        history, latest = self.history, self._latest(CLIENT_STEADY_S)
         timeout_s = service_requests.HANG_S if self.target is None else self.target.timeout_s
         is_overdue = any(start < history.end - timeout_s for start in history.in_flight)
-        if history.unmeasured_between(history.end - STEADY_S, inf):
+        if history.unmeasured_between(history.end - CLIENT_STEADY_S, inf):
             return False
         return bool(latest) and all(call.ok for call in latest) and not is_overdue and not history.problem
 
     @property
     def is_failing(self) -> bool:
         """Whether several of the latest calls have failed, and no steady period has followed."""
-        return not self._has_just_succeeded and sum(not call.ok for call in self._latest(2 * STEADY_S)) >= MIN_CALLS
+        return (
+            not self._has_just_succeeded and sum(not call.ok for call in self._latest(2 * CLIENT_STEADY_S)) >= MIN_CALLS
+        )
 
     @property
     def has_gone_down(self) -> bool:
         """Whether all of the latest calls have failed, and an earlier one has not."""
-        return any(call.ok for call in self.history.calls) and not any(call.ok for call in self._latest(STEADY_S))
+        return any(call.ok for call in self.history.calls) and not any(
+            call.ok for call in self._latest(CLIENT_STEADY_S)
+        )
 
 
 def is_server_error(call: Call) -> bool:
@@ -140,9 +144,9 @@ def mostly(answers: Iterable[bool]) -> bool:
     return sum(given) >= MOST * len(given)
 
 
-def outcome(call: Call) -> Outcome:
+def outcome(call: Call) -> ProbeOutcome:
     """Return a probe's outcome, which is `OK` for a late success too. That of any other call is `OTHER`."""
-    return call.outcome if isinstance(call, Sample) else Outcome.OTHER
+    return call.outcome if isinstance(call, Sample) else ProbeOutcome.OTHER
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -8,13 +8,13 @@ from enum import IntEnum, auto
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Effect
 from evenkeel.base.result.plan import Stage, Subject, Tested
-from evenkeel.chaos.prove.model import Application, Kind, hits_nodes
+from evenkeel.chaos.prove.model import Application, FaultKind, hits_nodes
 from evenkeel.chaos.prove.scenarios import JUDGED_BY_SILENCE, PROCEDURES
 
-ORDER: list[Kind] = [kind for kind in PROCEDURES if not hits_nodes(kind) and kind is not Stage.RESTARTED]
+ORDER: list[FaultKind] = [kind for kind in PROCEDURES if not hits_nodes(kind) and kind is not Stage.RESTARTED]
 
 
-class Tier(IntEnum):
+class Urgency(IntEnum):
     """The reasons to test a subject, the most urgent first."""
 
     UNKNOWN = auto()  # only a fault can tell
@@ -29,7 +29,7 @@ def current_results(application: Application, results: Iterable[Tested]) -> dict
     return {subject: result for subject, result in latest.items() if result.revision == application.revision(subject)}
 
 
-def urgency(application: Application, subject: Subject, results: Mapping[Subject, Tested]) -> tuple[Tier, str, int]:
+def urgency(application: Application, subject: Subject, results: Mapping[Subject, Tested]) -> tuple[Urgency, str, int]:
     """Return a key that sorts the most urgent subject first. `results` is that of `current_results`.
 
     A silence is as urgent as the most urgent stage that needs its result, so that the silence runs before that stage.
@@ -44,15 +44,15 @@ def urgency(application: Application, subject: Subject, results: Mapping[Subject
 
 def _own_urgency(
     application: Application, subject: Subject, results: Mapping[Subject, Tested]
-) -> tuple[Tier, str, int]:
+) -> tuple[Urgency, str, int]:
     """Return the subject's tier, the timestamp of its earlier result if any, and the position of its kind in a plan."""
     order = ORDER.index(subject.kind) if subject.kind in ORDER else len(ORDER)
     if result := results.get(subject):
-        return Tier.FAILED_BEFORE if result.verdict is Verdict.FAIL else Tier.TESTED_BEFORE, result.at, order
+        return Urgency.FAILED_BEFORE if result.verdict is Verdict.FAIL else Urgency.TESTED_BEFORE, result.at, order
     if subject.kind is Stage.RESTARTED:  # last, because no other fault could follow if a stand-in lost its data
-        return Tier.ESTIMATED, "", order + 1
+        return Urgency.ESTIMATED, "", order + 1
     cell = application.cell(subject)
     is_certain = (
         hits_nodes(subject.kind) and cell is not None and cell.effect is not Effect.UNKNOWN and not cell.possible
     )
-    return Tier.ESTIMATED if is_certain else Tier.UNKNOWN, "", order
+    return Urgency.ESTIMATED if is_certain else Urgency.UNKNOWN, "", order

@@ -65,7 +65,7 @@ class Leftover(msgspec.Struct, frozen=True, kw_only=True):
         return self.cluster.get("context") or self.cluster.get("provider") or "an unknown cluster"
 
 
-class Outcome(msgspec.Struct, frozen=True, kw_only=True):
+class HealedRun(msgspec.Struct, frozen=True, kw_only=True):
     """The result of healing one run. `advice` says why changes were not rolled back, and what to do."""
 
     run: str
@@ -113,7 +113,7 @@ def for_cluster(leftovers: Iterable[Leftover], cluster: Cluster) -> list[Leftove
     return [leftover for leftover in leftovers if is_this_cluster(leftover.cluster)]
 
 
-def roll_back(leftover: Leftover, timeout_s: float, *, take_over: bool = False) -> Outcome:
+def roll_back(leftover: Leftover, timeout_s: float, *, take_over: bool = False) -> HealedRun:
     """Roll back the changes of a dead run. A run that is still alive is left alone.
 
     The call takes up to `timeout_s` seconds plus the duration of the last attempt. `take_over` kills a watchdog that is
@@ -125,26 +125,26 @@ def roll_back(leftover: Leftover, timeout_s: float, *, take_over: bool = False) 
     if owner is not None:
         if leftover.state is State.ELSEWHERE:
             advice = f"{leftover.run} was started on host {owner.process.host}: run `evenkeel cluster heal` there"
-            return Outcome(run=leftover.run, state=leftover.state, failed=leftover.changes, advice=advice)
+            return HealedRun(run=leftover.run, state=leftover.state, failed=leftover.changes, advice=advice)
         if leftover.state is State.RUNNING:
             advice = f"{leftover.run} has been running since {owner.at} and undoes its own changes. To stop it: "
-            return Outcome(run=leftover.run, state=leftover.state, advice=f"{advice}`kill {owner.process.pid}`")
+            return HealedRun(run=leftover.run, state=leftover.state, advice=f"{advice}`kill {owner.process.pid}`")
         if not take_over:
             if any(not journal.pending() for _ in attempts(timeout_s, POLL_INTERVAL_S)):
-                return Outcome(run=leftover.run, state=leftover.state, undone=leftover.changes)
+                return HealedRun(run=leftover.run, state=leftover.state, undone=leftover.changes)
             log = leftover.journal.with_suffix(".watchdog.log")
             advice = (
                 f"the watchdog of {leftover.run} (process {owner.process.pid}) has been trying since {owner.at} "
                 f"and goes on; its log is {log}. To try instead of it: `evenkeel cluster heal --take-over`"
             )
             pending = [entry.rollback.text for entry in journal.pending()]
-            return Outcome(run=leftover.run, state=leftover.state, failed=pending, advice=advice)
+            return HealedRun(run=leftover.run, state=leftover.state, failed=pending, advice=advice)
         if owner.process.alive:
             os.kill(owner.process.pid, signal.SIGKILL)  # it ignores every signal that could end it by accident
             await_end(owner.process)
     journal.open(HEAL_ROLE)
     result = heal(journal, HEAL_ROLE, timeout_s=max(0.0, deadline - time.monotonic()))
-    return Outcome(run=leftover.run, state=State.DEAD, undone=result.undone, failed=result.failed + result.incomplete)
+    return HealedRun(run=leftover.run, state=State.DEAD, undone=result.undone, failed=result.failed + result.incomplete)
 
 
 def entry_ids(leftover: Leftover) -> dict[str, str]:
@@ -152,7 +152,7 @@ def entry_ids(leftover: Leftover) -> dict[str, str]:
     return {f"{leftover.run}:{entry.id}": entry.rollback.text for entry in Journal(leftover.journal).pending()}
 
 
-def dismiss(paths: Sequence[Path], ids: Iterable[str], reason: str) -> list[Outcome]:
+def dismiss(paths: Sequence[Path], ids: Iterable[str], reason: str) -> list[HealedRun]:
     """Give up the rollbacks that `ids` name, each as RUN:ENTRY or RUN, and record that in their journals.
 
     An entry that is no longer pending is skipped, so a scheduled job may repeat its ids. A watchdog that is still
@@ -177,7 +177,7 @@ def dismiss(paths: Sequence[Path], ids: Iterable[str], reason: str) -> list[Outc
             journal.dismiss(entry.id, reason)
         if entries:
             outcomes.append(
-                Outcome(run=leftover.run, state=leftover.state, dismissed=[entry.rollback.text for entry in entries])
+                HealedRun(run=leftover.run, state=leftover.state, dismissed=[entry.rollback.text for entry in entries])
             )
     return outcomes
 

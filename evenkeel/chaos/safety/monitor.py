@@ -21,7 +21,7 @@ SIGNAL_RESEND_INTERVAL_S = 0.05
 GRACE_PERIOD_S = 1.0  # for the interrupted code to reach its rollback
 
 
-class Condition(msgspec.Struct, frozen=True):
+class StopCondition(msgspec.Struct, frozen=True):
     """One stop condition.
 
     `evaluate` returns what was observed if the condition is met, and an empty string if it is not. It raises an
@@ -44,7 +44,7 @@ class Stopped(KeyboardInterrupt):
     """A stop condition has triggered. This is not an `Exception`, so that no retry loop swallows it."""
 
 
-def evaluate(condition: Condition) -> Trigger | None:
+def evaluate(condition: StopCondition) -> Trigger | None:
     """Evaluate `condition` once, and return None if the fault may go on."""
     try:
         observed = condition.evaluate()
@@ -85,7 +85,7 @@ class Monitor:
             signal.signal(STOP_SIGNAL, previous or signal.SIG_DFL)
 
     @contextmanager
-    def watching(self, conditions: Sequence[Condition], roll_back: Callable[[], None]) -> Iterator[None]:
+    def watching(self, conditions: Sequence[StopCondition], roll_back: Callable[[], None]) -> Iterator[None]:
         """Evaluate `conditions` repeatedly in the background until the block ends.
 
         If a condition triggers and the block is still running `GRACE_PERIOD_S` later, another thread calls `roll_back`.
@@ -125,7 +125,7 @@ class Monitor:
             self.check()
             yield
 
-    def _watch(self, condition: Condition, ended: threading.Event, roll_back: Callable[[], None]) -> None:
+    def _watch(self, condition: StopCondition, ended: threading.Event, roll_back: Callable[[], None]) -> None:
         """Poll one condition. Once it triggers, keep signalling the main thread until all watches have ended."""
         while (trigger := evaluate(condition)) is None:
             if ended.wait(POLL_S):

@@ -10,7 +10,7 @@ from evenkeel.kube.selectors import matches_map
 from evenkeel.kube.snapshot.views.rollout import rollout_bounds
 from evenkeel.kube.snapshot.views.workloads import is_recreated_as_hook
 from evenkeel.model.impact.causes import evictions, leaders, redundancy, replacement, rollouts, traffic
-from evenkeel.model.impact.outages import Outage
+from evenkeel.model.impact.outages import SimulatedOutage
 from evenkeel.model.scheduling import spread
 from evenkeel.model.simulation.model import Backend, Cluster, Owner, SimulatedPod, Traffic, Trigger
 from evenkeel.model.simulation.registry import CUSTOM_WORKLOADS
@@ -38,7 +38,7 @@ _SIMPLE_OBSTACLES = {
 
 
 def outage_causes(
-    outage: Outage, backend: Backend, timeline: Timeline, cluster: Cluster, scenario: Scenario
+    outage: SimulatedOutage, backend: Backend, timeline: Timeline, cluster: Cluster, scenario: Scenario
 ) -> list[Cause]:
     """Return the causes of an outage. The first is the one to fix, and a later one says what prolongs the outage.
 
@@ -79,7 +79,7 @@ def outage_causes(
     return [shortage, *delays]
 
 
-def data_left_behind(outage: Outage, backend: Backend, timeline: Timeline) -> Cause | None:
+def data_left_behind(outage: SimulatedOutage, backend: Backend, timeline: Timeline) -> Cause | None:
     """Return the cause if the backend's only pod must leave the node that has its data, and otherwise None."""
     pod = outage.first.pod
     if len(backend.pods) > 1 or pod.owner.workload is None or not (directory := data_on_node(pod.owner.workload)):
@@ -101,7 +101,7 @@ def registers_late(backend: Backend, timeline: Timeline) -> bool:
     return bool(unregistered and stopped) and unregistered[0] <= stopped[-1]
 
 
-def _redundancy_cause(outage: Outage, backend: Backend, cluster: Cluster, scenario: Scenario) -> Cause:
+def _redundancy_cause(outage: SimulatedOutage, backend: Backend, cluster: Cluster, scenario: Scenario) -> Cause:
     """Return the cause that explains why too few pods were left to serve. The most specific cause that fits wins."""
     pod = outage.first.pod
     owner = pod.owner

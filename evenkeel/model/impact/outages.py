@@ -14,7 +14,7 @@ from evenkeel.model.simulation.timeline import EndpointChange
 _NODE_LEAVES = (Trigger.NODE_FAILED, Trigger.NODE_RESTARTED, Trigger.EVICTED)
 
 
-class Outage(NamedTuple):
+class SimulatedOutage(NamedTuple):
     """A period of `seconds` in which up to a `fraction` (from 0 to 1) of the requests fail.
 
     `first` is the endpoint change that began the outage, and `triggers` are the reasons for all changes during it.
@@ -38,7 +38,9 @@ class _Interval(NamedTuple):
     serving: int
 
 
-def worst_outage(backend: Backend, changes: Sequence[EndpointChange], *, from_outside: bool = False) -> Outage | None:
+def worst_outage(
+    backend: Backend, changes: Sequence[EndpointChange], *, from_outside: bool = False
+) -> SimulatedOutage | None:
     """Return the longest total outage, or else the longest partial one, or None if none is long enough to count.
 
     Requests `from_outside` may pass a proxy that does not fall back to terminating pods.
@@ -69,7 +71,7 @@ def _duration_s(period: Sequence[_Interval]) -> float:
     return round(period[-1].end_s - period[0].start_s, 1)
 
 
-def _outage(period: Sequence[_Interval]) -> Outage:
+def _outage(period: Sequence[_Interval]) -> SimulatedOutage:
     """Return one outage that sums up a run of adjacent intervals.
 
     Its fraction is the highest among the intervals, ignoring the negligibly short ones if there are others.
@@ -80,7 +82,7 @@ def _outage(period: Sequence[_Interval]) -> Outage:
     longest = max(
         period, key=lambda interval: (interval.end_s - interval.start_s > NEGLIGIBLE_OUTAGE_S, interval.fraction)
     )
-    return Outage(
+    return SimulatedOutage(
         _duration_s(period),
         longest.fraction,
         first,

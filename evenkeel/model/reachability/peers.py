@@ -182,8 +182,8 @@ def match_addresses(block: IPBlock, known: Sequence[str]) -> Match:
     return Match.LIKELY if is_open else Match.NO
 
 
-def _overlap(one: Network, other: Network) -> bool:
-    return one.version == other.version and one.overlaps(other)
+def _overlap(network: Network, other: Network) -> bool:
+    return network.version == other.version and network.overlaps(other)
 
 
 def _is_unplaced(peer: Peer) -> bool:

@@ -8,13 +8,13 @@ from msgspec import Struct
 
 from evenkeel.base.result.model import Run, Verdict
 from evenkeel.report import points
-from evenkeel.report.points import Kind, Subject
+from evenkeel.report.points import Kind, TrackedSubject
 
 
 class Failure(Struct, kw_only=True):
     """A fault or control that failed in one run, or in several runs without a pass between them."""
 
-    subject: Subject
+    subject: TrackedSubject
     title: str
     runs: list[Run] = []
     retest: Run | None = None  # the next run in which it passed
@@ -23,7 +23,7 @@ class Failure(Struct, kw_only=True):
 def failures(runs: Iterable[Run]) -> list[Failure]:
     """Return the failures of `runs` in chronological order."""
     all_failures: list[Failure] = []
-    still_open: dict[Subject, Failure] = {}
+    still_open: dict[TrackedSubject, Failure] = {}
     for run in sorted(runs, key=lambda run: run.started):
         for point in points.extract(run):
             if point.subject.kind not in (Kind.FAULT, Kind.CONTROL):
@@ -37,7 +37,7 @@ def failures(runs: Iterable[Run]) -> list[Failure]:
                 still_open.pop(point.subject).retest = run
         # A file that could not be collected is tested again when one of its tests passes.
         for name in {*run.passed_tests, *(test.partition("::")[0] for test in run.passed_tests)}:
-            failure = still_open.get(Subject(Kind.CONTROL, name))
+            failure = still_open.get(TrackedSubject(Kind.CONTROL, name))
             if failure is not None and failure.runs[-1] is not run:
                 still_open.pop(failure.subject).retest = run
     return all_failures

@@ -14,7 +14,7 @@ from evenkeel.base.result.model import Run, Verdict, parse_timestamp, timestamp
 from evenkeel.report import points
 from evenkeel.report.history import shift
 from evenkeel.report.history.index import Index, IndexedRun
-from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind, Subject, SubjectResult, WaiverSummary
+from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind, SubjectResult, TrackedSubject, WaiverSummary
 
 
 class Status(StrEnum):
@@ -32,7 +32,7 @@ class Status(StrEnum):
 class Trend(Struct, kw_only=True):
     """One subject across all runs, oldest first. `history` has None for runs that did not evaluate it."""
 
-    subject: Subject
+    subject: TrackedSubject
     owner: str = ""  # the owner of the object
     history: list[SubjectResult | None]
     status: Status = Status.ABSENT
@@ -147,13 +147,13 @@ def _comparison_key(entry: IndexedRun) -> tuple[str, str, str]:
 
 def compute_trends(runs: Sequence[Iterable[SubjectResult]]) -> list[Trend]:
     """Return the trends for the data points of `runs`, which are given oldest first."""
-    by_subject: dict[Subject, list[SubjectResult | None]] = defaultdict(lambda: [None] * len(runs))
+    by_subject: dict[TrackedSubject, list[SubjectResult | None]] = defaultdict(lambda: [None] * len(runs))
     for number, run_points in enumerate(runs):
         for point in run_points:
             by_subject[point.subject][number] = point
     trends = []
     for subject, series in by_subject.items():
-        control = by_subject.get(Subject(Kind.CONTROL, subject.name)) if subject.kind is Kind.FINDING else None
+        control = by_subject.get(TrackedSubject(Kind.CONTROL, subject.name)) if subject.kind is Kind.FINDING else None
         if control is not None:
             series = [
                 point or _passing_point(subject, control_point)
@@ -167,7 +167,7 @@ def compute_trends(runs: Sequence[Iterable[SubjectResult]]) -> list[Trend]:
     return trends
 
 
-def _passing_point(subject: Subject, control: SubjectResult | None) -> SubjectResult | None:
+def _passing_point(subject: TrackedSubject, control: SubjectResult | None) -> SubjectResult | None:
     """Return a passing point for a finding if its control was evaluated and did not report it."""
     evaluated = control is not None and control.verdict is not Verdict.UNKNOWN
     return SubjectResult(subject=subject, verdict=Verdict.PASS) if evaluated else None

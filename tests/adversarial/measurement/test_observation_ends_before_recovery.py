@@ -8,7 +8,7 @@ import pytest
 
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods.pod_kill import PodKill
 from evenkeel.chaos.history.observer import PODS
@@ -22,7 +22,7 @@ pytestmark = pytest.mark.timed
 def test_unobserved_recovery_is_unknown_when_the_prober_was_killed(
     lenient_settings: Settings, on_injection: OnInjection, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    pending_steps = [Step("recovered", None, "replacement-ready", "a replacement pod is Ready", poller=PODS)]
+    pending_steps = [RecoveryStep("recovered", None, "replacement-ready", "a replacement pod is Ready", poller=PODS)]
     monkeypatch.setattr(PodKill, "observers", (Steps(lambda _: pending_steps),))
     on_injection(lambda: signal_prober(signal.SIGKILL))
     result = runner.run("pod-kill", lenient_settings)

@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import Recording, suspended_s
+from evenkeel.chaos.clients.prober.sample import ProbeRecording, suspended_s
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 
@@ -29,7 +29,7 @@ def test_result_is_unknown_when_the_machine_was_suspended(
 ) -> None:
     read = Prober.recording
 
-    def recording_with_suspend(prober: Prober) -> Recording:
+    def recording_with_suspend(prober: Prober) -> ProbeRecording:
         recording = read(prober)
         ended = recording.suspended_s is not None
         return msgspec.structs.replace(recording, suspended_s=3600.0 if ended else None)

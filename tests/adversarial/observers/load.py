@@ -11,14 +11,14 @@ from evenkeel.chaos.load import seconds
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.recording import ServiceRecording
 from evenkeel.chaos.load.seconds import TrafficStats
-from evenkeel.chaos.load.traffic import RunningTraffic, Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic, RunningTraffic
 from tests.chaos.clients.prober.local_server import LocalServer
 
 
 def record_traffic(folder: Path, disrupt: Callable[[RunningTraffic], None], hold_s: float) -> ServiceRecording:
     """Run Locust, call `disrupt` after two seconds of traffic, and return the recording."""
     with LocalServer() as server:
-        traffic = Traffic(host=server.url.rstrip("/"), hold=hold_s, peak=40)
+        traffic = LoadTraffic(host=server.url.rstrip("/"), hold=hold_s, peak=40)
         locust = RunningTraffic(traffic)
         locust.wait_started()
         time.sleep(2)

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
-from evenkeel.chaos.load.sampler import Sampler, Workload, WorkloadSample
+from evenkeel.chaos.load.recording import LoadRecording, ServiceRecording, TimelineMark
+from evenkeel.chaos.load.sampler import SampledDeployment, Sampler, WorkloadSample
 from evenkeel.kube.clusters import open_cluster
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import FakeApi
@@ -21,11 +21,11 @@ pytestmark = pytest.mark.integration(waits=True)
 METRICS = "/apis/metrics.k8s.io/v1beta1/namespaces/reference/pods"
 
 
-def recording(*sample_times: float) -> Recording:
+def recording(*sample_times: float) -> LoadRecording:
     samples = [WorkloadSample(at=at) for at in sample_times]
     failed = [WorkloadSample(at=12.0, read_error="GET pods: no answer")]
     recording = ServiceRecording(name="subject", workload="reference/web", workload_samples=[*samples, *failed])
-    return Recording(
+    return LoadRecording(
         tracks=[recording],
         marks=[TimelineMark(at=0.0, kind="load", what=""), TimelineMark(at=30.0, kind="ended", what="")],
     )
@@ -54,7 +54,7 @@ def test_sampler_survives_invalid_quantities_from_the_metrics_api(
     api: FakeApi, tmp_path: Path, usage: dict[str, Any]
 ) -> None:
     api.objects[f"{METRICS}/web-0"] = {"metadata": {"name": "web-0"}, "containers": [{"usage": usage}]}
-    workload = Workload(namespace="reference", deployment="web")
+    workload = SampledDeployment(namespace="reference", deployment="web")
     rest = Rest.for_cluster(open_cluster("kubeconfig", api.kubeconfig(tmp_path), "fake"))
     sampler = Sampler(rest, workload, interval_s=0.1)
     time.sleep(1)

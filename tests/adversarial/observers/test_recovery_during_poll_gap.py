@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.chaos.checks import recoveries
-from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.result import Check
 
@@ -12,7 +12,9 @@ ERROR = "GET /api/v1/namespaces/reference/pods: no answer"
 
 def check_recovery(seconds: float | None, *poll_times: float, transient: bool = False) -> Check:
     """Return the check of a replacement pod with a recovery objective of 10 s, observed for 40 s."""
-    step = Step("recovered", seconds, "replacement-ready", "a replacement is Ready", poller="pods", transient=transient)
+    step = RecoveryStep(
+        "recovered", seconds, "replacement-ready", "a replacement is Ready", poller="pods", transient=transient
+    )
     return recoveries.evaluate(
         step, 10, PollHistory(kind="pods", succeeded=poll_times, failed=[(3.0, ERROR)]), injected=0, until=40
     )

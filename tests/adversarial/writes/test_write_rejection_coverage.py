@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.base.profile import Profile
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 
 
@@ -13,7 +13,9 @@ def injection_record(until: float) -> InjectionRecord:
     Writes fail from 1 s to 21 s, the rollback starts at 20 s, and the recovery objective is 5 s.
     """
     samples = [
-        Sample.of("probe", n, n / 10, n / 10, n / 10 + 0.01, Outcome.OK if n < 10 or n > 210 else Outcome.STATUS)
+        Sample.of(
+            "probe", n, n / 10, n / 10, n / 10 + 0.01, ProbeOutcome.OK if n < 10 or n > 210 else ProbeOutcome.STATUS
+        )
         for n in range(round(until * 10))
     ]
     profile = Profile(name="test", budgets={"F-15": {"return": 5}})

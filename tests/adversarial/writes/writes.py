@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 
 from evenkeel.chaos.checks import acknowledged_writes
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.api_writes import read_back
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.result import Check
@@ -21,7 +21,7 @@ INJECTED, HEALED = 2.0, 4.0
 
 def acknowledged(count: int = 60) -> list[Sample]:
     """Return `count` samples of successful writes, ten per second."""
-    return [Sample.of("probe", n, n / 10, n / 10, n / 10 + 0.01, Outcome.OK) for n in range(count)]
+    return [Sample.of("probe", n, n / 10, n / 10, n / 10 + 0.01, ProbeOutcome.OK) for n in range(count)]
 
 
 def stored_write(key: int, run: str = RUN) -> dict[str, Any]:

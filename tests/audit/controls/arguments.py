@@ -14,7 +14,7 @@ from evenkeel.model.impact.matrix import estimate_matrix
 
 def evaluate_alone(
     control: Control, snapshot: Snapshot, profile: Profile, waivers: Waivers | None = None
-) -> verdict.Outcome:
+) -> verdict.ControlOutcome:
     """Return the outcome of `control` in a run that selects no other control."""
     values = fixture_values(snapshot, profile, waivers=waivers or Waivers())
     if control.id == MATRIX_CONTROL:

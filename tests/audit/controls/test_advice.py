@@ -7,7 +7,7 @@ import pytest
 from evenkeel.audit import catalogue
 from evenkeel.audit.advice import ADVICE, FindingClassifier
 from evenkeel.audit.expect import Expect, Finding
-from evenkeel.audit.verdict import Outcome, compute_outcome
+from evenkeel.audit.verdict import ControlOutcome, compute_outcome
 from evenkeel.base import profile
 from evenkeel.base.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.base.result.reasons import ReasonCode
@@ -26,7 +26,7 @@ def outage_row(effect: Effect = Effect.OUT, **overrides: object) -> Row:
     return Row(name="shop/cart", workloads=[CART], cells=[Cell(scenario=Scenario.NODE, effect=effect, **fields)])
 
 
-def outcome(control: str, *rows: Row, classifier: FindingClassifier | None = None) -> Outcome:
+def outcome(control: str, *rows: Row, classifier: FindingClassifier | None = None) -> ControlOutcome:
     expect = Expect()
     expect(CART, False, "is wrong", path="spec.replicas", value=1)
     effective_classifier = classifier or FindingClassifier(Matrix(rows=list(rows)))

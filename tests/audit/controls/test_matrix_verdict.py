@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from evenkeel.audit import catalogue
 from evenkeel.audit.advice import FindingClassifier
 from evenkeel.audit.expect import Expect
-from evenkeel.audit.verdict import Outcome, compute_outcome, evaluate_control
+from evenkeel.audit.verdict import ControlOutcome, compute_outcome, evaluate_control
 from evenkeel.audit.violations import MatrixAudit
 from evenkeel.audit.waivers import Waivers
 from evenkeel.base.profile.waivers import Selector, Waiver
@@ -45,7 +45,7 @@ def audit(
     findings: Sequence[tuple[str, str]] = (),
     waivers: Sequence[Waiver] = (),
     experiments: Sequence[Experiment] = (),
-) -> tuple[Outcome, Matrix]:
+) -> tuple[ControlOutcome, Matrix]:
     """Return the matrix control's outcome and the final matrix. `findings` are earlier pairs of control and object."""
     estimates = Matrix(rows=list(rows))
     classifier = FindingClassifier(estimates)

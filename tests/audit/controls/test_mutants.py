@@ -72,7 +72,7 @@ def _profile(name: str, settings: bytes) -> profiles.Profile:
     return profiles.from_dict(values)
 
 
-def evaluate_case(case: Case, control: Control) -> verdict.Outcome:
+def evaluate_case(case: Case, control: Control) -> verdict.ControlOutcome:
     snapshot = case_snapshot(case, control)
     waivers = Waivers(case.spec.waivers)
     for control_id, reference in case.spec.found.items():
@@ -96,7 +96,7 @@ def test_case_gets_the_verdict_in_its_name(case: Case) -> None:
         assert len(findings) == len(case.finds), f"as many findings as `finds` has\n{_describe(case, outcome)}"
 
 
-def _describe(case: Case, outcome: verdict.Outcome) -> str:
+def _describe(case: Case, outcome: verdict.ControlOutcome) -> str:
     return "\n".join([case.place, outcome.reason, verdict.format_findings(outcome)])
 
 

@@ -10,7 +10,7 @@ import pytest
 
 from evenkeel.audit.control import Control, control, get_control
 from evenkeel.audit.expect import Expect
-from evenkeel.audit.verdict import Outcome, evaluate_control
+from evenkeel.audit.verdict import ControlOutcome, evaluate_control
 from evenkeel.audit.waivers import Waivers
 from evenkeel.base.profile.waivers import Selector, Waiver
 from evenkeel.kube.decode import Problem
@@ -31,7 +31,7 @@ def make_control(body: Callable[..., None], *, live: bool = False) -> Control:
 
 def outcome(
     body: Callable[..., None], *, live: bool = False, waivers: Waivers | None = None, **options: Any
-) -> Outcome:
+) -> ControlOutcome:
     snapshot = Snapshot({Deployment: [WEB]}, source=options.pop("source", "saved"), **options)
     return evaluate_control(
         make_control(body, live=live), snapshot, {"snapshot": snapshot}, waivers=waivers or Waivers()

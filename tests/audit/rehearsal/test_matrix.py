@@ -7,14 +7,14 @@ from typing import Any
 import pytest
 
 from evenkeel.audit.rehearsal.matrix import Comparison, apply_results
-from evenkeel.audit.rehearsal.outcome import Disruption, Need, Outcome, Result
+from evenkeel.audit.rehearsal.outcome import Disruption, Need, RehearsedImpact, Result
 from evenkeel.base.result.matrix import Basis, Cell, Dependency, Effect, Matrix, Row, Scenario, Strength
 from tests.audit.rehearsal.objects import Manifest, node, running_pod, snapshot
 
 CLUSTER = (node("a1"), node("b1"), node("c1"), running_pod("web", "a1"), running_pod("web", "b1"))
-OK = Outcome(effect=Effect.OK)
-BLOCKED = Outcome(effect=Effect.STUCK, blocked=True, reason="eviction refused")
-UNSCHEDULABLE = Outcome(effect=Effect.STUCK, interrupted=True, reason="Insufficient cpu", need=Need.NEW_NODE)
+OK = RehearsedImpact(effect=Effect.OK)
+BLOCKED = RehearsedImpact(effect=Effect.STUCK, blocked=True, reason="eviction refused")
+UNSCHEDULABLE = RehearsedImpact(effect=Effect.STUCK, interrupted=True, reason="Insufficient cpu", need=Need.NEW_NODE)
 
 
 def row(name: str, cell: Cell, **fields: Any) -> Row:
@@ -25,7 +25,7 @@ def drain_cell(effect: Effect = Effect.OK, **fields: Any) -> Cell:
     return Cell(scenario=Scenario.DRAIN, effect=effect, allowed_s=0, **fields)
 
 
-def results(scenario: Scenario, outcomes: dict[str, Outcome]) -> list[Result]:
+def results(scenario: Scenario, outcomes: dict[str, RehearsedImpact]) -> list[Result]:
     return [
         Result(disruption=Disruption(scenario, (name,), f"Node {name}"), services={"shop/web": outcome}, workloads={})
         for name, outcome in outcomes.items()
@@ -33,7 +33,7 @@ def results(scenario: Scenario, outcomes: dict[str, Outcome]) -> list[Result]:
 
 
 def compare(
-    cell: Cell, cluster: tuple[Manifest, ...] = CLUSTER, provided: tuple[Need, ...] = (), **outcomes: Outcome
+    cell: Cell, cluster: tuple[Manifest, ...] = CLUSTER, provided: tuple[Need, ...] = (), **outcomes: RehearsedImpact
 ) -> Comparison:
     matrix = Matrix(rows=[row("web", cell)])
     return apply_results(matrix, snapshot(*cluster), results(cell.scenario, outcomes), {}, provided)
@@ -73,19 +73,19 @@ def test_a_rehearsal_never_makes_a_cell_milder(estimate: Effect) -> None:
 
 def test_a_confirmed_outage_keeps_its_estimated_duration() -> None:
     estimate = drain_cell(Effect.OUT, seconds=8, worst_case_target="Node a1")
-    cell = only_cell(compare(estimate, a1=Outcome(effect=Effect.OUT)))
+    cell = only_cell(compare(estimate, a1=RehearsedImpact(effect=Effect.OUT)))
     assert (cell.basis, cell.seconds) == (Basis.REHEARSED, 8)
 
 
 def test_an_inherited_outage_is_not_rehearsed() -> None:
     estimate = drain_cell(Effect.OUT, chain=["shop/web", "shop/db"], worst_case_target="Node a1")
-    assert only_cell(compare(estimate, a1=Outcome(effect=Effect.OUT), b1=OK)) == estimate
+    assert only_cell(compare(estimate, a1=RehearsedImpact(effect=Effect.OUT), b1=OK)) == estimate
 
 
 def test_a_failure_that_stops_the_control_plane_confirms_nothing() -> None:
     cluster = (node("a1", **{"node-role.kubernetes.io/control-plane": ""}), *CLUSTER[1:])
     estimate = Cell(scenario=Scenario.NODE, effect=Effect.OUT, worst_case_target="Node a1")
-    assert only_cell(compare(estimate, cluster, a1=Outcome(effect=Effect.OUT))) == estimate
+    assert only_cell(compare(estimate, cluster, a1=RehearsedImpact(effect=Effect.OUT))) == estimate
 
 
 def test_a_pod_that_an_autoscaler_could_place_is_not_stuck() -> None:

@@ -6,13 +6,13 @@ import pytest
 
 from evenkeel.audit import catalogue
 from evenkeel.audit.expect import Finding
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.chaos.checks import audit_detection
 
 
-def outcome(verdict: str, *objects: str) -> Outcome:
+def outcome(verdict: str, *objects: str) -> ControlOutcome:
     findings = [Finding(name, "alarms", "NOSPACE", "alarm NOSPACE") for name in objects]
-    return Outcome(catalogue.all_controls()["SYS-11"], verdict, "why", findings)
+    return ControlOutcome(catalogue.all_controls()["SYS-11"], verdict, "why", findings)
 
 
 @pytest.mark.parametrize(
@@ -25,7 +25,7 @@ def outcome(verdict: str, *objects: str) -> Outcome:
         (outcome("unknown"), "unknown"),
     ],
 )
-def test_only_a_finding_about_the_victim_counts(audit_outcome: Outcome, verdict: str) -> None:
+def test_only_a_finding_about_the_victim_counts(audit_outcome: ControlOutcome, verdict: str) -> None:
     check = audit_detection.evaluate(audit_outcome, "master-2")
     assert (check.name, check.verdict) == ("seen-by-SYS-11", verdict)
     assert "SYS-11" in check.message

@@ -9,9 +9,9 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.dependency_outcomes import Recovery, Response
-from evenkeel.chaos.checks.caller_behavior import Periods, Series, recovery, response
+from evenkeel.chaos.checks.caller_behavior import Periods, ProbeSamples, recovery, response
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 
 PERIODS = Periods(baseline=-3, injected=0, in_place=0, released=12, ended=15)
 PROBE = Target(name="cart", url="http://cart/api", kind="app", interval_s=0.1, timeout_s=1, functional=True)
@@ -19,7 +19,7 @@ Caller = Callable[[float], tuple[float, int]]
 """The latency and the status of a request that is sent at a time."""
 
 
-def probed(caller: Caller, probe: Target = PROBE, until: float = 20) -> list[Series]:
+def probed(caller: Caller, probe: Target = PROBE, until: float = 20) -> list[ProbeSamples]:
     """Return the samples of the probe and of its copy with a long timeout."""
     all_series = []
     for target in (probe, replace(probe, name="long", kind=LONG_TIMEOUT, interval_s=0.5, timeout_s=10)):
@@ -27,9 +27,15 @@ def probed(caller: Caller, probe: Target = PROBE, until: float = 20) -> list[Ser
         for number in range(round((until + 3) / target.interval_s)):
             at = round(number * target.interval_s - 3, 3)
             latency, status = caller(at) if at >= 0 else (0.01, 200)
-            outcome = Outcome.TIMEOUT if latency > target.timeout_s else Outcome.OK if status == 200 else Outcome.STATUS
+            outcome = (
+                ProbeOutcome.TIMEOUT
+                if latency > target.timeout_s
+                else ProbeOutcome.OK
+                if status == 200
+                else ProbeOutcome.STATUS
+            )
             samples.append(Sample.of("probe", number, at, at, at + min(latency, target.timeout_s), outcome, status))
-        all_series.append(Series(target, samples))
+        all_series.append(ProbeSamples(target, samples))
     return all_series
 
 

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader, starvation
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.history.leases import Election
 from evenkeel.chaos.history.observer import Change, StaticPod
@@ -20,7 +20,9 @@ from evenkeel.kube.clusters.pressure import CpuUsage
 
 
 def write(seq: int, ok: bool = True, took: float = 0.01) -> Sample:
-    return Sample.of("probe", seq, seq * 0.05, seq * 0.05, seq * 0.05 + took, Outcome.OK if ok else Outcome.TIMEOUT)
+    return Sample.of(
+        "probe", seq, seq * 0.05, seq * 0.05, seq * 0.05 + took, ProbeOutcome.OK if ok else ProbeOutcome.TIMEOUT
+    )
 
 
 def check_writes(samples: Sequence[Sample], stored: Sequence[int]) -> Check:

@@ -6,7 +6,7 @@ import pytest
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import acknowledged_writes
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.history.fault_times import Clock, FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
@@ -15,7 +15,7 @@ from evenkeel.chaos.history.writes import ApiWrites
 PROFILE = Profile(name="test", budgets={"F-15": {"return": 3, "refusal": 2}})
 
 
-def probe(seq: int, outcome: Outcome = Outcome.OK, took: float = 0.01) -> Sample:
+def probe(seq: int, outcome: ProbeOutcome = ProbeOutcome.OK, took: float = 0.01) -> Sample:
     """Return sample number `seq` of a target that is probed ten times a second."""
     return Sample.of("probe", seq, seq / 10, seq / 10, seq / 10 + took, outcome)
 
@@ -32,9 +32,9 @@ def injection_record(*samples: Sample, rollback_started: float = 6.0) -> Injecti
     )
 
 
-def outage_samples(back_at: float, during: Outcome = Outcome.STATUS) -> list[Sample]:
+def outage_samples(back_at: float, during: ProbeOutcome = ProbeOutcome.STATUS) -> list[Sample]:
     """Return 12 s of samples that fail from 1 s until `back_at`."""
-    return [probe(i, Outcome.OK if i < 10 or i / 10 >= back_at else during) for i in range(120)]
+    return [probe(i, ProbeOutcome.OK if i < 10 or i / 10 >= back_at else during) for i in range(120)]
 
 
 def test_recovery_time_counts_from_the_start_of_the_rollback() -> None:
@@ -101,16 +101,18 @@ def test_check_is_unknown_without_probes_between_verification_and_rollback() -> 
 def test_fast_failure_check_fails_when_requests_time_out() -> None:
     clean = injection_record(*outage_samples(back_at=8.5)).check_fast_failure(["api-write"])
     assert clean.verdict == "pass"
-    silent = injection_record(*outage_samples(back_at=8.5, during=Outcome.TIMEOUT)).check_fast_failure(["api-write"])
+    silent = injection_record(*outage_samples(back_at=8.5, during=ProbeOutcome.TIMEOUT)).check_fast_failure(
+        ["api-write"]
+    )
     assert silent.verdict == "fail"
     assert "got no response" in silent.message
 
 
 def test_fast_failure_check_tolerates_one_timeout_but_not_every_third() -> None:
     samples = outage_samples(back_at=8.5)
-    samples[45] = probe(45, Outcome.TIMEOUT)
+    samples[45] = probe(45, ProbeOutcome.TIMEOUT)
     assert injection_record(*samples).check_fast_failure(["api-write"]).verdict == "pass"
-    samples[40:60:3] = [probe(n, Outcome.TIMEOUT) for n in range(40, 60, 3)]
+    samples[40:60:3] = [probe(n, ProbeOutcome.TIMEOUT) for n in range(40, 60, 3)]
     assert injection_record(*samples).check_fast_failure(["api-write"]).verdict == "fail"
 
 

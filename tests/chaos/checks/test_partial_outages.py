@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from tests.chaos.fake_api import FakeApi
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.integration(waits=True)
 
 def samples(pattern: str) -> list[Sample]:
     """Return ten probes a second: x failed, and a dot succeeded."""
-    outcomes = [Outcome.STATUS if mark == "x" else Outcome.OK for mark in f"...{pattern}..."]
+    outcomes = [ProbeOutcome.STATUS if mark == "x" else ProbeOutcome.OK for mark in f"...{pattern}..."]
     return [Sample.of("probe", n, n / 10, n / 10, n / 10 + 0.01, outcome) for n, outcome in enumerate(outcomes)]
 
 
@@ -44,7 +44,7 @@ def test_a_partial_outage_lasts_from_its_first_failure_to_its_last(pattern: str,
 
 def test_a_partial_outage_meets_the_stop_condition() -> None:
     target = Target(name="app", kind="app", url="", interval_s=0.1)
-    recording = Recording(targets=[target], samples={"app": samples("xxxxxxx..." * 4)})
+    recording = ProbeRecording(targets=[target], samples={"app": samples("xxxxxxx..." * 4)})
     assert "of the requests to app have failed" in ongoing_outages.exceeded([recording], 3, since=0, now=4.5)
 
 

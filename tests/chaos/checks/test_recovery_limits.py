@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.chaos.checks import recoveries
-from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.result import Check
 
@@ -16,7 +16,7 @@ CONTINUOUS_POLLS = tuple(95 + n / 4 for n in range(141))
 def evaluate(seconds: float | None, poll_times: tuple[float, ...] = CONTINUOUS_POLLS, *, timed: bool = True) -> Check:
     """Evaluate a replacement that took `seconds` against a limit of 5 s."""
     at = None if seconds is None else INJECTED + seconds
-    step = Step("recovered", at, "replacement-ready", "a replacement is Ready", poller="pods", timed=timed)
+    step = RecoveryStep("recovered", at, "replacement-ready", "a replacement is Ready", poller="pods", timed=timed)
     return recoveries.evaluate(step, 5, PollHistory(kind="pods", succeeded=poll_times), INJECTED, ENDED)
 
 

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 import pytest
 
 from evenkeel.chaos.load import scaling_confirmation
-from evenkeel.chaos.load.sampler import PodSample, Workload, WorkloadSample
+from evenkeel.chaos.load.sampler import PodSample, SampledDeployment, WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
 
 
@@ -23,5 +23,5 @@ def test_the_wait_grows_with_the_period_of_the_probes(
     context = Mock(samplers={"web": Mock(samples=samples)}, scaling=ScalingSettings(readiness_period_s=period_s))
     answers = []
     monkeypatch.setattr(scaling_confirmation, "wait_until", lambda is_done, _: answers.append(is_done()))
-    scaling_confirmation.wait_for_removed_pods(context, Workload(namespace="shop", deployment="web"))
+    scaling_confirmation.wait_for_removed_pods(context, SampledDeployment(namespace="shop", deployment="web"))
     assert answers == [not waits]

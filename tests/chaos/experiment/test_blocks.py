@@ -19,7 +19,7 @@ from evenkeel.chaos.faults.nodes.node_drain import NodeDrain
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import safety_session
-from evenkeel.chaos.safety.monitor import Condition
+from evenkeel.chaos.safety.monitor import StopCondition
 from evenkeel.testing import Chaos, eventually
 from tests.chaos.fake_api import PODS, FakeApi
 
@@ -37,7 +37,7 @@ def chaos(settings: Settings, request: pytest.FixtureRequest) -> Chaos:
 def alert(monkeypatch: pytest.MonkeyPatch) -> threading.Event:
     """Return an event that triggers a stop condition."""
     firing = threading.Event()
-    condition = Condition("alert", lambda: "firing" if firing.is_set() else "")
+    condition = StopCondition("alert", lambda: "firing" if firing.is_set() else "")
     monkeypatch.setattr(stop_conditions, "on_prometheus", lambda _: [condition])
     return firing
 

@@ -14,11 +14,11 @@ from typer.testing import CliRunner
 
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Result, parse_timestamp
-from evenkeel.chaos.safety.monitor import Condition, Monitor, Stopped
+from evenkeel.chaos.safety.monitor import Monitor, StopCondition, Stopped
 from evenkeel.cli import prove
 from evenkeel.cli.chaos_text import result_text
 from tests.chaos.fake_api import FakeApi
@@ -151,16 +151,16 @@ def test_a_change_in_flight_is_completed_and_no_other_begins() -> None:
                 time.sleep(0.3)
                 completed.append(number)
 
-    condition = Condition("test", lambda: "met" if in_flight.wait() else "")
+    condition = StopCondition("test", lambda: "met" if in_flight.wait() else "")
     with pytest.raises(Stopped), monitor.interrupting(), monitor.watching([condition], roll_back=lambda: None):
         work()
     assert completed == [1]
 
 
-def recording(good_s: int, failing_s: int) -> Recording:
-    outcomes = [Outcome.OK] * good_s * 10 + [Outcome.TIMEOUT] * failing_s * 10
+def recording(good_s: int, failing_s: int) -> ProbeRecording:
+    outcomes = [ProbeOutcome.OK] * good_s * 10 + [ProbeOutcome.TIMEOUT] * failing_s * 10
     samples = [Sample.of("probe", n, n / 10, n / 10, n / 10 + 0.01, outcome) for n, outcome in enumerate(outcomes)]
-    return Recording(targets=[Target(name="app", kind="app", url="", interval_s=0.1)], samples={"app": samples})
+    return ProbeRecording(targets=[Target(name="app", kind="app", url="", interval_s=0.1)], samples={"app": samples})
 
 
 def test_silent_probes_stop_the_fault_once_the_outage_may_be_over_the_limit() -> None:

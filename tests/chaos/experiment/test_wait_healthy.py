@@ -10,7 +10,7 @@ import pytest
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun, Injection
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
@@ -50,16 +50,18 @@ class FakeRun:
     def _health_problems(self) -> list[str]:
         return ["reported late"] if self.late[0] <= self.time < self.late[1] else []
 
-    def _recording(self) -> Recording:
+    def _recording(self) -> ProbeRecording:
         targets = [Target(name=name, kind=kind, url="") for name, kind in KINDS.items()]
-        return Recording(targets=targets, samples={name: [*self._failed(name), *self._succeeded()] for name in KINDS})
+        return ProbeRecording(
+            targets=targets, samples={name: [*self._failed(name), *self._succeeded()] for name in KINDS}
+        )
 
     def _failed(self, name: str) -> list[Sample]:
         at = self.failed.get(name)
-        return [] if at is None else [Sample.of("probe", 0, at, at, at, Outcome.TIMEOUT)]
+        return [] if at is None else [Sample.of("probe", 0, at, at, at, ProbeOutcome.TIMEOUT)]
 
     def _succeeded(self) -> list[Sample]:
-        return [Sample.of("probe", n, self.time, self.time, self.time, Outcome.OK) for n in range(1, 10)]
+        return [Sample.of("probe", n, self.time, self.time, self.time, ProbeOutcome.OK) for n in range(1, 10)]
 
 
 def wait_healthy(run: FakeRun, monkeypatch: pytest.MonkeyPatch) -> str:

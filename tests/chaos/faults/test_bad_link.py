@@ -7,7 +7,7 @@ from collections.abc import Mapping
 import pytest
 
 from evenkeel.base import profile
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.network.bad_link import IMPAIRMENTS, BadLink, check_errors_and_latency
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE
@@ -35,7 +35,7 @@ def test_every_target_has_its_impairment() -> None:
 
 def sample(n: int, *, ok: bool = True, latency_s: float = 0.01) -> Sample:
     at = n * 0.05
-    outcome = Outcome.OK if ok else Outcome.TIMEOUT
+    outcome = ProbeOutcome.OK if ok else ProbeOutcome.TIMEOUT
     return Sample.of("probe", n, at, at, at + latency_s, outcome)
 
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.model import Bucket, Window
 from evenkeel.chaos.checks import dependencies
-from evenkeel.chaos.clients.prober.sample import Recording
+from evenkeel.chaos.clients.prober.sample import ProbeRecording
 from evenkeel.chaos.context import edges
 from evenkeel.chaos.context.edges import EdgeObservation
 from evenkeel.chaos.context.settings import Settings
@@ -102,9 +102,9 @@ class _Recorded:
     def __init__(self, caller: Caller) -> None:
         self._series = probed(caller, replace(PROBE, application="Deployment reference/web"), until=50)
 
-    def recording(self) -> Recording:
+    def recording(self) -> ProbeRecording:
         samples = {series.target.name: list(series.samples) for series in self._series}
-        return Recording(targets=[series.target for series in self._series], samples=samples, suspended_s=0)
+        return ProbeRecording(targets=[series.target for series in self._series], samples=samples, suspended_s=0)
 
 
 def concluded(run: ExperimentRun, caller: Caller, *traffic: Target, leak: str = "", **observed: Any) -> Result:

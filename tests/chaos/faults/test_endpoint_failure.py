@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.base import profile
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.network.endpoint_failure import (
     FAILURE_DURATION_S,
@@ -28,7 +28,7 @@ def injection_record(*, fails_until: float, probed_until: float = 60.0) -> Injec
     for number in range(int(probed_until * 10)):
         at = number / 10
         fails = INJECTED <= at < INJECTED + fails_until and number % 4 == 0
-        outcome = Outcome.REFUSED if fails else Outcome.OK
+        outcome = ProbeOutcome.REFUSED if fails else ProbeOutcome.OK
         samples.append(Sample.of("probe", number, at, at, at + 0.01, outcome))
     return InjectionRecord(
         fault="F-28",

@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
 from evenkeel.audit import catalogue
 from evenkeel.audit.expect import Finding
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.chaos.checks import audit_detection
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -120,7 +120,9 @@ def test_a_server_that_never_gets_ready_is_named(monkeypatch: pytest.MonkeyPatch
 @pytest.mark.parametrize(("webhook_name", "verdict"), [("webhook-1", "pass"), ("webhook-2", "fail")])
 def test_audit_before_the_fault_must_name_this_webhook(webhook_name: str, verdict: str) -> None:
     finding = Finding("ValidatingWebhookConfiguration webhook-1", "webhooks[0]", [], "1 Ready endpoint")
-    outcome = cast(Outcome, SimpleNamespace(control=catalogue.all_controls()["SYS-23"], findings=[finding], verdict=""))
+    outcome = cast(
+        ControlOutcome, SimpleNamespace(control=catalogue.all_controls()["SYS-23"], findings=[finding], verdict="")
+    )
     check = audit_detection.evaluate(outcome, webhook_name, audit_detection.BEFORE_FAULT)
     assert (check.name, check.verdict) == ("foreseen-by-SYS-23", verdict)
     assert "before it began" in check.message

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from evenkeel.audit.catalogue import all_controls
 from evenkeel.audit.expect import Expect, NotMeasuredError
 from evenkeel.audit.plugin import CONTROL_KEY
-from evenkeel.audit.verdict import Outcome, compute_outcome
+from evenkeel.audit.verdict import ControlOutcome, compute_outcome
 from evenkeel.base import profile
 from evenkeel.base.result.loads import Load
 from evenkeel.chaos.context.settings import Settings
@@ -35,7 +35,7 @@ def new_request() -> Any:
     return Mock(node=Mock(stash={}, user_properties=[]), config=Mock(stash={}))
 
 
-def evaluate(control_id: str, request: Any, workloads: Any = None) -> Outcome:
+def evaluate(control_id: str, request: Any, workloads: Any = None) -> ControlOutcome:
     control = request.node.stash[CONTROL_KEY] = all_controls()[control_id]
     expect = request.getfixturevalue.return_value = Expect()
     chaos = Chaos(Settings(app="shop/web", profile="lab"), request)

@@ -17,7 +17,7 @@ from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.judge import judge, record_of
-from evenkeel.chaos.load.recording import LoadHistory, Recording
+from evenkeel.chaos.load.recording import LoadHistory, LoadRecording
 from evenkeel.chaos.load.sampler import PodSample, WorkloadSample
 from evenkeel.chaos.load.scaling_confirmation import NOT_CONFIRMED
 from evenkeel.chaos.result import Verdict
@@ -26,9 +26,9 @@ from evenkeel.kube.prometheus.series import Series
 FOLDER = Path(__file__).parent / "recordings"
 
 
-def load_recording(name: str) -> Recording:
+def load_recording(name: str) -> LoadRecording:
     raw = gzip.decompress((FOLDER / f"{name}.json.gz").read_bytes())
-    return msgspec.json.decode(raw, type=Recording, strict=False)
+    return msgspec.json.decode(raw, type=LoadRecording, strict=False)
 
 
 def evaluate_recorded(
@@ -38,7 +38,7 @@ def evaluate_recorded(
 
 
 def metrics_by_name(
-    recording: Recording, scenario: str, limits: dict[str, dict[str, float]] | None = None
+    recording: LoadRecording, scenario: str, limits: dict[str, dict[str, float]] | None = None
 ) -> dict[str, LoadMetric]:
     """Return the metrics by name. Of several metrics with the same name, keep the one with the worst verdict."""
     order = {"fail": 0, "unknown": 1, "pass": 2}
@@ -46,7 +46,7 @@ def metrics_by_name(
 
 
 def evaluate_metrics(
-    recording: Recording, scenario: str, limits: dict[str, dict[str, float]] | None = None
+    recording: LoadRecording, scenario: str, limits: dict[str, dict[str, float]] | None = None
 ) -> list[LoadMetric]:
     load_scenario = catalogue.find_scenario(scenario)
     evaluation = Evaluation(load_scenario.controls[0], limits or {})
@@ -58,17 +58,21 @@ def verdict(figures: list[LoadMetric]) -> Verdict:
     return decide(record_of(figures)).verdict
 
 
-def history_of(recording: Recording, scenario: str, variant: str = "", policy: Profile | None = None) -> LoadHistory:
+def history_of(
+    recording: LoadRecording, scenario: str, variant: str = "", policy: Profile | None = None
+) -> LoadHistory:
     started = Load(name=scenario, variant=variant, verdict=Verdict.UNKNOWN)
     return LoadHistory(experiment=started, policy=policy or profile.load("lab"), clock=Clock(), recording=recording)
 
 
-def judged(recording: Recording, scenario: str, variant: str = "", policy: Profile | None = None) -> Load:
+def judged(recording: LoadRecording, scenario: str, variant: str = "", policy: Profile | None = None) -> Load:
     history = history_of(recording, scenario, variant, policy)
     return judge(history, history.policy)
 
 
-def map_samples(recording: Recording, change: Callable[[WorkloadSample], WorkloadSample], track: int = 0) -> Recording:
+def map_samples(
+    recording: LoadRecording, change: Callable[[WorkloadSample], WorkloadSample], track: int = 0
+) -> LoadRecording:
     recording.tracks[track].workload_samples = [change(sample) for sample in recording.tracks[track].workload_samples]
     return recording
 

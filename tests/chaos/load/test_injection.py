@@ -17,7 +17,7 @@ from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.load_block import LoadTestError, around_scenario
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.guard import GuardError
-from evenkeel.chaos.safety.monitor import Condition
+from evenkeel.chaos.safety.monitor import StopCondition
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest
 from tests.chaos.load.simulated import SimulatedCluster
@@ -76,7 +76,7 @@ def test_a_limit_on_outages_is_refused_because_nothing_evaluates_it(context: Loa
 def test_a_stop_condition_ends_the_fault_and_the_load_test(
     context: LoadContext, simulated: SimulatedCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    alert = Condition("alert", lambda: "firing" if context.marks else "")
+    alert = StopCondition("alert", lambda: "firing" if context.marks else "")
     monkeypatch.setattr(stop_conditions, "on_prometheus", lambda _: [alert])
     with pytest.raises(LoadTestError, match="alert: firing"), context.injected("F-08", "", "web"):
         time.sleep(30)

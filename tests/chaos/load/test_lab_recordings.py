@@ -9,14 +9,14 @@ import pytest
 
 from evenkeel.base.result.loads import LoadMetric
 from evenkeel.chaos.load import generator
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.recording import LoadRecording
 from tests.chaos.load.test_evaluation import evaluate_metrics
 
 RECORDED = Path(__file__).with_name("recorded")
 
 
-def recording(name: str) -> Recording:
-    return msgspec.json.decode((RECORDED / f"{name}.json").read_bytes(), type=Recording, strict=False)
+def recording(name: str) -> LoadRecording:
+    return msgspec.json.decode((RECORDED / f"{name}.json").read_bytes(), type=LoadRecording, strict=False)
 
 
 def evaluate_recorded(name: str, scenario: str) -> dict[str, LoadMetric]:

@@ -13,7 +13,7 @@ import pytest
 
 from evenkeel.chaos.load import operations
 from evenkeel.chaos.load.scenarios import retries
-from evenkeel.chaos.load.traffic import RunningTraffic, Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic, RunningTraffic
 
 pytestmark = pytest.mark.integration
 
@@ -64,7 +64,7 @@ def shop() -> Iterator[Shop]:
 
 
 def place_orders(shop: Shop, record: Path, retry_for_s: float = 20) -> list[operations.Operation]:
-    traffic = Traffic(
+    traffic = LoadTraffic(
         user="orders",
         host=f"http://127.0.0.1:{shop.server_address[1]}",
         peak=10,

@@ -20,7 +20,7 @@ from evenkeel.base.ports import free_port
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
 from evenkeel.chaos.load import manifests, operations
 from evenkeel.chaos.load.scenarios import retries
-from evenkeel.chaos.load.traffic import RunningTraffic, Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic, RunningTraffic
 
 pytestmark = pytest.mark.integration
 
@@ -96,7 +96,7 @@ def order_during_crashes(store: Store, folder: Path, mode: str) -> dict[str, flo
     def start() -> subprocess.Popen[bytes]:
         return subprocess.Popen([sys.executable, "-c", script], env=environment, stderr=subprocess.DEVNULL)
 
-    traffic = Traffic(
+    traffic = LoadTraffic(
         user="orders",
         host=f"http://127.0.0.1:{port}",
         peak=20,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
+from evenkeel.chaos.load.recording import LoadRecording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import PodSample, WorkloadSample
 from evenkeel.chaos.load.scenarios.overload import flood_rate
 from evenkeel.chaos.load.seconds import TrafficStats
@@ -34,9 +34,9 @@ def traffic_stats(
 
 def overload_recording(
     core: TrafficStats, bulk: TrafficStats, fragile: TrafficStats, ready: int = 2, restarts: float = 0
-) -> Recording:
+) -> LoadRecording:
     pods = tuple(PodSample(name=f"kiosk-{n}", ready=n < ready, terminating=False) for n in range(2))
-    return Recording(
+    return LoadRecording(
         tracks=[
             ServiceRecording(name="core", seconds=[core], workload_samples=[WorkloadSample(at=10.5, pods=pods)]),
             ServiceRecording(name="bulk", seconds=[bulk]),
@@ -52,7 +52,7 @@ GOOD_BULK = traffic_stats(10, 10, 90, s200=10, s429=80, s503=10)
 GOOD_FRAGILE = traffic_stats(10, 0, 10, s500=2, s503=8)
 
 
-def overload_verdict(recording: Recording) -> str:
+def overload_verdict(recording: LoadRecording) -> str:
     return verdict(evaluate_metrics(recording, "overload"))
 
 
@@ -109,7 +109,7 @@ def test_the_flood_fits_the_machine_but_always_overloads_the_pods(
 def retries_verdict(**values: float) -> str:
     defaults = {"acknowledged": 100.0, "retried": 7.0, "given-up": 0.0, "lost": 0.0, "doubled": 0.0, "longest": 2.0}
     overrides = {key.replace("_", "-"): value for key, value in values.items()}
-    recording = Recording(values={**defaults, **overrides})
+    recording = LoadRecording(values={**defaults, **overrides})
     return verdict(evaluate_metrics(recording, "retries"))
 
 

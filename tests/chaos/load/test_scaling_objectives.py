@@ -8,8 +8,8 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.chaos.load.recording import Recording
-from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.load.recording import LoadRecording
+from evenkeel.chaos.load.sampler import SampledDeployment
 from evenkeel.chaos.load.scaling_objectives import ScalingRules, ScalingSettings, read_settings, total_s
 from evenkeel.kube.metrics_api import METRICS_API_SERVICE_PATH
 from evenkeel.kube.rest import Rest
@@ -23,7 +23,7 @@ LAB = ScalingSettings(
     up=ScalingRules(0, 5),
     down=ScalingRules(10, 5),
 )
-WEB = Workload(namespace="shop", deployment="web", scaler="web")
+WEB = SampledDeployment(namespace="shop", deployment="web", scaler="web")
 
 
 class Objects:
@@ -61,7 +61,7 @@ def settings_of(arguments: dict[str, list[str]], behavior: dict[str, Any], **con
     return read_settings(cast(Rest, Objects(arguments, behavior, container)), WEB)
 
 
-def on_the_lab() -> Recording:
+def on_the_lab() -> LoadRecording:
     return replace(load_recording("autoscaling"), scaling=LAB)
 
 

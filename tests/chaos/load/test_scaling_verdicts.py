@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.chaos.load.recording import Recording, ServiceRecording, TimelineMark
+from evenkeel.chaos.load.recording import LoadRecording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import PodSample, WorkloadSample
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN
 from tests.chaos.load.test_evaluation import evaluate_metrics, verdict
@@ -17,7 +17,7 @@ def sample(at: float, ready: int, wanted: int | None = None) -> WorkloadSample:
 
 
 def scale_to_zero_verdict(*, lost: int = 0, bucket: int = SLOW, pods_before: int = 0, recovered: float = 30.0) -> str:
-    recording = Recording(
+    recording = LoadRecording(
         tracks=[
             ServiceRecording(
                 name="sleeper",
@@ -57,7 +57,7 @@ def other_metrics_verdict(*samples: WorkloadSample, recovered: float | None = 80
     service = ServiceRecording(
         name="subject", seconds=[traffic_stats(20, 25, failed, s200=25)], workload_samples=list(samples)
     )
-    recording = Recording(tracks=[service], marks=marks)
+    recording = LoadRecording(tracks=[service], marks=marks)
     return verdict(evaluate_metrics(recording, "other-metrics"))
 
 
@@ -78,7 +78,7 @@ def test_errors_during_scale_up_fail() -> None:
 
 
 def node_scaling_verdict(after: float, *marks: TimelineMark) -> str:
-    recording = Recording(
+    recording = LoadRecording(
         tracks=[ServiceRecording(name="filler")],
         marks=[TimelineMark(at=10.0, kind="load", what=""), *marks],
         values={"nodes-before": 3, "nodes-after": after},

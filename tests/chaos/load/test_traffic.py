@@ -13,15 +13,15 @@ import pytest
 
 from evenkeel.chaos.load import traffic
 from evenkeel.chaos.load.seconds import sum_stats
-from evenkeel.chaos.load.traffic import RunningTraffic, Traffic, TrafficError
+from evenkeel.chaos.load.traffic import LoadTraffic, RunningTraffic, TrafficError
 from tests.chaos.clients.prober.local_server import LocalServer
 
 pytestmark = pytest.mark.integration
 
 
-def _short_traffic(host: str, **overrides: object) -> Traffic:
+def _short_traffic(host: str, **overrides: object) -> LoadTraffic:
     options = {"user": "plain", "shape": "step", "peak": 60, "base": 20, "warm": 1, "hold": 2, "cool": 1, **overrides}
-    return Traffic(host=host, **options)  # type: ignore[arg-type]
+    return LoadTraffic(host=host, **options)  # type: ignore[arg-type]
 
 
 def test_load_is_sent_only_to_localhost_or_a_permitted_host() -> None:
@@ -71,7 +71,7 @@ def test_failed_requests_are_counted_by_status() -> None:
 def test_a_request_whose_connection_is_closed_is_not_sent_again() -> None:
     with LocalServer() as server:
         server.mode = "close"
-        locust = RunningTraffic(Traffic(host=server.url.rstrip("/"), peak=20, hold=1))
+        locust = RunningTraffic(LoadTraffic(host=server.url.rstrip("/"), peak=20, hold=1))
         locust.wait()
     assert sum_stats(locust.seconds()).failed == server.connections > 0
 
@@ -82,7 +82,7 @@ def test_a_service_that_hangs_is_offered_the_whole_load_and_all_of_it_fails(max_
     with LocalServer() as server:
         server.mode = "hang"
         parameters = {"timeout": 2, "max_pending": max_pending}
-        load = Traffic(host=server.url.rstrip("/"), peak=20, hold=3, parameters=parameters)
+        load = LoadTraffic(host=server.url.rstrip("/"), peak=20, hold=3, parameters=parameters)
         locust = RunningTraffic(load)
         locust.wait()
     total = sum_stats(locust.seconds())
@@ -95,7 +95,7 @@ def test_a_service_that_hangs_is_offered_the_whole_load_and_all_of_it_fails(max_
 def test_requests_in_flight_are_counted_when_the_traffic_is_stopped() -> None:
     with LocalServer() as server:
         server.mode = "hang"
-        load = Traffic(host=server.url.rstrip("/"), peak=20, hold=60, parameters={"timeout": 3})
+        load = LoadTraffic(host=server.url.rstrip("/"), peak=20, hold=60, parameters={"timeout": 3})
         locust = RunningTraffic(load)
         locust.wait_started()
         time.sleep(1)
@@ -109,7 +109,7 @@ def test_the_users_own_package_and_variables_do_not_apply(tmp_path: Path, monkey
     monkeypatch.setenv("LOAD_TIMEOUT", "never")
     with LocalServer() as server:
         locust = RunningTraffic(
-            Traffic(user="cpu", host=server.url.rstrip("/"), peak=10, hold=2, parameters={"work": 6})
+            LoadTraffic(user="cpu", host=server.url.rstrip("/"), peak=10, hold=2, parameters={"work": 6})
         )
         locust.wait()
     assert sum_stats(locust.seconds()).ok > 0

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.chaos.clients.traffic.recording import Recording, Request, Status
+from evenkeel.chaos.clients.traffic.recording import LocustRecording, Request, Status
 from evenkeel.chaos.load import generator, seconds
 from evenkeel.chaos.load.seconds import TrafficStats
 
@@ -17,7 +17,7 @@ def _stats(t: int, cpu: float = 0.2, lag: float = 0.01) -> TrafficStats:
 def test_a_request_counts_in_the_second_of_its_end() -> None:
     statuses = [Status(at, users, 0.5, 0.0, 0.0, []) for at, users in ((7, 0), (7.5, 1), (8, 2), (8.5, 2), (9, 3))]
     requests = [Request("GET /", 7.1, 0.002, status=200), Request("GET /", 7.9, 0.2, "status 429", status=429)]
-    stats = seconds.summarize(Recording(requests, statuses), rate_per_user=5)
+    stats = seconds.summarize(LocustRecording(requests, statuses), rate_per_user=5)
     assert [(s.t, s.planned_requests, s.ok, s.failed, s.cpu) for s in stats] == [(7, 10, 1, 0, 0.5), (8, 15, 0, 1, 0.5)]
     assert stats[0].quantile(0.99) == pytest.approx(0.002, rel=0.03)
     assert stats[1].statuses == {429: 1}
@@ -26,7 +26,7 @@ def test_a_request_counts_in_the_second_of_its_end() -> None:
 def test_a_stall_leaves_a_gap_and_loses_no_request() -> None:
     statuses = [Status(at, 1, 0.0, lag_s, 0.0, []) for at, lag_s in ((7, 0), (11, 3.5), (11.5, 0))]
     requests = [Request("GET /", at, 0.1, "TimeoutError") for at in (9, 12)]
-    stats = seconds.summarize(Recording(requests, statuses), rate_per_user=5)
+    stats = seconds.summarize(LocustRecording(requests, statuses), rate_per_user=5)
     assert [(s.t, s.failed, s.timer_lag_s) for s in stats] == [(7, 1, 3.5), (11, 1, 0)]
 
 

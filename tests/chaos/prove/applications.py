@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario, TargetImpact
-from evenkeel.chaos.prove.model import Application, Call, Kind, Plan, Service
+from evenkeel.chaos.prove.model import Application, FaultKind, Plan, Service, ServiceCall
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 
 ZONES = {"a": "east", "b": "west", "c": "west", "master": "east"}
@@ -45,7 +45,7 @@ def application(*services: Service, calls: str = "", **fields: Any) -> Applicati
     for text in calls.split():
         caller, dependency = text.replace("~", ">").split(">")
         soft = "~" in text
-        parsed.append(Call(caller, dependency, measured=soft, soft=soft, reference=f"Service {dependency}"))
+        parsed.append(ServiceCall(caller, dependency, measured=soft, soft=soft, reference=f"Service {dependency}"))
     return Application(
         services={each.row.name: each for each in services},
         calls=parsed,
@@ -55,12 +55,12 @@ def application(*services: Service, calls: str = "", **fields: Any) -> Applicati
     )
 
 
-def plan(planned: Application, *kinds: Kind, **constraints: Any) -> Plan:
+def plan(planned: Application, *kinds: FaultKind, **constraints: Any) -> Plan:
     """Return the plan for the subjects of these kinds, or for all."""
     subjects = [each for each in planned.subjects() if not kinds or each.kind in kinds]
     return make_plan(planned, subjects, Constraints(**constraints))
 
 
-def targets(made: Plan, kind: Kind) -> list[str]:
+def targets(made: Plan, kind: FaultKind) -> list[str]:
     """Return the targets of each fault of a kind, sorted."""
     return sorted(" ".join(fault.targets) for fault in made.faults if fault.kind is kind)

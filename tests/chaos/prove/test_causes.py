@@ -12,7 +12,7 @@ from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Scenario, Strength
 from evenkeel.base.result.plan import Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.prove.diagnosis import diagnose
 from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
 from evenkeel.chaos.prove.survey import find_calls
@@ -59,7 +59,7 @@ def test_failures_that_begin_when_a_new_pod_is_ready_are_ready_too_early(
 
 @pytest.mark.parametrize(
     "failing",
-    [Failing(2, 5, Outcome.CLOSED, duration_s=4), Failing(2, 5, status=502, duration_s=4), refused(5.25, 6.5)],
+    [Failing(2, 5, ProbeOutcome.CLOSED, duration_s=4), Failing(2, 5, status=502, duration_s=4), refused(5.25, 6.5)],
     ids=["slow requests are closed", "a proxy in the pod gives up on them", "it stops listening at once"],
 )
 def test_requests_that_were_on_a_stopping_pod_are_cut_at_shutdown_although_a_new_one_is_ready(failing: Failing) -> None:
@@ -68,13 +68,13 @@ def test_requests_that_were_on_a_stopping_pod_are_cut_at_shutdown_although_a_new
 
 
 def test_a_kept_alive_connection_that_ends_with_its_pod_is_cut_at_shutdown() -> None:
-    kept = requests(WEB, Failing(7.75, 8, Outcome.RESET), reuse=True)
+    kept = requests(WEB, Failing(7.75, 8, ProbeOutcome.RESET), reuse=True)
     assert found(ROLLOUT, requests(WEB), kept, pods=REPLACED) == {(Kind.CUT_AT_SHUTDOWN, WEB)}
 
 
 @pytest.mark.parametrize(("start", "kind"), [(5.25, Kind.READY_TOO_EARLY), (7.25, Kind.FAILED_REQUESTS)])
 def test_a_late_response_was_not_cut_although_a_pod_was_stopping(start: float, kind: Kind) -> None:
-    kept = requests(WEB, Failing(start, start + 0.75, Outcome.OK, 200, 3), reuse=True)
+    kept = requests(WEB, Failing(start, start + 0.75, ProbeOutcome.OK, 200, 3), reuse=True)
     assert found(ROLLOUT, requests(WEB), kept, pods=REPLACED) == {(kind, WEB)}
 
 
@@ -120,8 +120,8 @@ def test_a_caller_that_does_no_work_until_its_restart_does_not_recover(planned: 
 @pytest.mark.parametrize(
     ("failing", "keys"),
     [
-        pytest.param(Failing(1, 20, Outcome.OK, 200, 7), {(Kind.SLOW_FALLBACK, WEB, DB)}, id="right, but late"),
-        pytest.param(Failing(1, 20, Outcome.OK, 200, 0.5), set(), id="right, and in time"),
+        pytest.param(Failing(1, 20, ProbeOutcome.OK, 200, 7), {(Kind.SLOW_FALLBACK, WEB, DB)}, id="right, but late"),
+        pytest.param(Failing(1, 20, ProbeOutcome.OK, 200, 0.5), set(), id="right, and in time"),
         pytest.param(Failing(1, 20, duration_s=7), set(), id="it needs the dependency"),
     ],
 )

@@ -21,7 +21,7 @@ from evenkeel.base.result.measurement import measured_cell
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.plan import Omission, Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.journeys import Settlement
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.prove import control_group
 from evenkeel.chaos.prove.coverage import Caveat
 from evenkeel.chaos.prove.findings import MAX_ATTEMPTS, Findings
@@ -175,7 +175,7 @@ def test_a_bystander_has_a_hidden_dependency_only_if_it_fails_twice(failures: in
     assert (len(run.faults), kinds(run)[0]) == (2, advice)
 
 
-SLOW_BYSTANDER = requests(DB, Failing(2, 12, Outcome.OK, 200, duration_s=1.5))
+SLOW_BYSTANDER = requests(DB, Failing(2, 12, ProbeOutcome.OK, 200, duration_s=1.5))
 
 
 @pytest.mark.parametrize(

@@ -8,9 +8,9 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.probes import service_requests
-from evenkeel.chaos.clients.probes.service_requests import Series
+from evenkeel.chaos.clients.probes.service_requests import RequestHistory
 from evenkeel.chaos.history.calls import CallHistory
 from tests.chaos.prove.trials import START, Failing, hanging, refused, requests
 
@@ -26,7 +26,7 @@ WARM_UP_S = 30
         pytest.param(hanging(START, 10), True, 20, id="silent at first"),
         pytest.param(Failing(START), False, WARM_UP_S, id="always 503"),
         pytest.param(Failing(START, status=404), False, 0, id="no such page"),
-        pytest.param(Failing(START, outcome=Outcome.PROTOCOL, status=0), False, 0, id="not HTTP"),
+        pytest.param(Failing(START, outcome=ProbeOutcome.PROTOCOL, status=0), False, 0, id="not HTTP"),
     ],
 )
 def test_a_page_is_awaited_only_while_it_may_be_warming_up(
@@ -41,7 +41,7 @@ def test_a_page_is_awaited_only_while_it_may_be_warming_up(
         for now in range(within_s + 1):
             in_flight = [call.start for call in calls if call.start <= now < call.end]
             history = CallHistory([call for call in calls if call.end <= now], START, now, in_flight)
-            sender.series.return_value = [Series(target, history)]
+            sender.series.return_value = [RequestHistory(target, history)]
             yield now
 
     monkeypatch.setattr(service_requests, "sending", lambda *_: nullcontext(sender))

@@ -23,7 +23,7 @@ from evenkeel.chaos.prove.diagnosis import diagnose
 from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
 from evenkeel.chaos.prove.late_damage import LateDamage
 from evenkeel.chaos.prove.repair import Repairer
-from evenkeel.chaos.prove.traffic import Traffic
+from evenkeel.chaos.prove.traffic import PlanTraffic
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
 from tests.chaos.prove.applications import application, service
@@ -46,7 +46,7 @@ def restarted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, MagicMock]:
     traffic = MagicMock(requests=lambda: sent, failing=lambda: set(failing), pods=list, noise={})
-    traffic.unsteady = lambda: Traffic.unsteady(traffic)
+    traffic.unsteady = lambda: PlanTraffic.unsteady(traffic)
     traffic.settle.return_value = {}
     traffic.stalled.return_value = set()
     traffic.settle_again = lambda *_: traffic.settle.return_value
@@ -119,7 +119,7 @@ def test_a_service_that_the_restart_of_its_dependency_cures_can_be_tested_again(
     ],
 )
 def test_a_dependency_counts_as_away_only_once_new_connections_fail(sent: list[Requests], is_known: bool) -> None:
-    assert Traffic.is_unreachable(MagicMock(requests=lambda: sent), DB) is is_known
+    assert PlanTraffic.is_unreachable(MagicMock(requests=lambda: sent), DB) is is_known
 
 
 @pytest.mark.usefixtures("restarted")
@@ -189,7 +189,7 @@ def test_only_the_first_new_calls_of_journeys_that_work_are_awaited() -> None:
 
     journeys = [accepting("buy", 1), accepting("sell", 1, 31, 32, 33), accepting("without checks")]
     traffic = MagicMock(_journeys=journeys, requests=lambda: [journey(Failing(1))])
-    assert Traffic.await_new_work(traffic, 30) == 32
+    assert PlanTraffic.await_new_work(traffic, 30) == 32
 
 
 def test_work_that_is_right_again_after_the_restart_of_a_caller_is_blamed_on_that(restarted: list[str]) -> None:
@@ -247,7 +247,7 @@ def test_the_services_of_a_journey_that_nothing_cures_get_no_further_fault() -> 
 def test_a_journey_whose_check_fails_without_any_fault_is_refused() -> None:
     losing = MagicMock(settle=lambda _: Settlement(19, 19, ""))
     with pytest.raises(JourneyError):
-        Traffic.require_done_work(MagicMock(_journeys=[losing]))
+        PlanTraffic.require_done_work(MagicMock(_journeys=[losing]))
 
 
 def test_nothing_is_restarted_or_judged_after_an_interrupt(restarted: list[str]) -> None:

@@ -18,7 +18,7 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Invariant, Stage, Weakness
 from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.prove import causes, reproducers
@@ -77,7 +77,7 @@ def by_kind(**failing: Failing) -> Callable[[PlannedFault], Trial]:
         pytest.param(hanging(1, 16), [Kind.MISSING_TIMEOUT], id="it waits for an optional call"),
         pytest.param(Failing(5, 20), [], id="it needs the dependency once its cache has expired"),
         pytest.param(Failing(1, 2.5), [], id="a circuit breaker opens"),
-        pytest.param(Failing(5, 16, Outcome.OK, 200, 3), [], id="it exceeds a timeout that nobody has chosen"),
+        pytest.param(Failing(5, 16, ProbeOutcome.OK, 200, 3), [], id="it exceeds a timeout that nobody has chosen"),
     ],
 )
 def test_a_request_that_succeeds_while_a_dependency_refuses_must_not_fail_while_it_is_silent(
@@ -87,7 +87,9 @@ def test_a_request_that_succeeds_while_a_dependency_refuses_must_not_fail_while_
 
 
 def test_a_response_that_comes_only_after_the_rollback_does_not_show_that_a_dependency_is_optional() -> None:
-    assert not found(trial(SILENT, requests(WEB, Failing(1, 16), Failing(16, 20, Outcome.OK, 200, 4), timeout_s=9)))
+    assert not found(
+        trial(SILENT, requests(WEB, Failing(1, 16), Failing(16, 20, ProbeOutcome.OK, 200, 4), timeout_s=9))
+    )
 
 
 @pytest.mark.parametrize("stage", [Stage.SLOW, Stage.LOST_RESPONSES])

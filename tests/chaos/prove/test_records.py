@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.service_requests import _history
 from evenkeel.chaos.history.cluster_history import Seen
 from evenkeel.chaos.history.pod_lives import PodLives
@@ -18,7 +18,7 @@ from evenkeel.kube.objects.pod import LabelSelector, Pod
 EACH_SECOND = Target(name="web", url="http://10.0.0.1/", interval_s=1, timeout_s=2)
 
 
-def samples(numbers: Iterable[int], outcome: Outcome = Outcome.OK, duration_s: float = 0.1) -> list[Sample]:
+def samples(numbers: Iterable[int], outcome: ProbeOutcome = ProbeOutcome.OK, duration_s: float = 0.1) -> list[Sample]:
     return [Sample.of("web", seq, seq, seq, seq + duration_s, outcome) for seq in numbers]
 
 
@@ -34,7 +34,7 @@ def test_a_request_without_any_sample_was_not_measured() -> None:
 
 
 def test_a_probe_that_was_not_sent_is_a_gap_and_no_failure() -> None:
-    history = _history(EACH_SECOND, [*samples([0]), *samples([1], Outcome.SKIPPED), *samples([2])], 2.5, 0)
+    history = _history(EACH_SECOND, [*samples([0]), *samples([1], ProbeOutcome.SKIPPED), *samples([2])], 2.5, 0)
     assert ([each.ok for each in history.calls], history.stalls) == ([True, True], [(1, 2)])
 
 
@@ -45,7 +45,7 @@ def test_forgotten_samples_are_no_gap() -> None:
 def test_a_late_success_is_a_failure_and_no_hang() -> None:
     [call] = _history(EACH_SECOND, samples([0], duration_s=3), 0.5, 0).calls
     assert isinstance(call, Sample)
-    assert (call.ok, call.outcome) == (False, Outcome.OK)
+    assert (call.ok, call.outcome) == (False, ProbeOutcome.OK)
 
 
 def pod(uid: str, *, ready: bool = True, deleted: bool = False, app: str = "web", **container: Any) -> Pod:

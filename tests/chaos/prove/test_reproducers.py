@@ -19,7 +19,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.prove import reproducers
 from evenkeel.chaos.prove.diagnosis import diagnose
-from evenkeel.chaos.prove.model import Kind
+from evenkeel.chaos.prove.model import FaultKind
 from evenkeel.chaos.prove.scenarios import PAUSE_S, PROCEDURES, Hits
 from evenkeel.chaos.prove.trial import Requests, Sighting
 from evenkeel.cli import run
@@ -35,7 +35,7 @@ MAX_LINES = 25
 EVIDENCE = "39 of 142 requests GET / (kept alive) failed (status 503), until 9 s after a new pod was Ready"
 
 
-def source(kind: WeaknessKind, of: Kind, evidence: str = EVIDENCE, **fields: Any) -> str:
+def source(kind: WeaknessKind, of: FaultKind, evidence: str = EVIDENCE, **fields: Any) -> str:
     [subject] = fault(of, f"{WEB}>{DB}" if PROCEDURES[of].hits in (Hits.CALL, Hits.DEPENDENCY) else WEB).subjects
     weakness = Weakness(kind, WEB, subject.dependency, evidence)
     return reproducers.source(SHOP, Sighting(weakness=weakness, subject=subject, **fields), Settings(context="kind"))
@@ -47,7 +47,7 @@ def calls_of_chaos(tree: ast.AST) -> list[tuple[str, ast.Call]]:
 
 
 @pytest.mark.parametrize("of", PROCEDURES)
-def test_each_weakness_gets_a_short_test_that_fits_the_public_api(of: Kind) -> None:
+def test_each_weakness_gets_a_short_test_that_fits_the_public_api(of: FaultKind) -> None:
     without_client = (WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS, WeaknessKind.COUPLED_START)
     for kind in WeaknessKind:
         clients: list[Requests | None] = [None] if kind in without_client else [PAGE, journey()]

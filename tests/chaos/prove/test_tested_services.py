@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage
 from evenkeel.base.result.services import Evidence, missing
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.probes import served
 from evenkeel.chaos.prove import services
 from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
@@ -32,7 +32,7 @@ def sent(*clients: Requests) -> list[served.Sent]:
 
 
 def expecting(status: int, since: float = START, **fields: Any) -> Requests:
-    return requests(WEB, Failing(since, outcome=Outcome.OK, status=status), **fields)
+    return requests(WEB, Failing(since, outcome=ProbeOutcome.OK, status=status), **fields)
 
 
 @pytest.mark.parametrize(

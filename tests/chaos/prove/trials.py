@@ -17,14 +17,14 @@ from evenkeel.base.result.plan import Stage, Subject, Untested
 from evenkeel.chaos.checks.record import ExperimentRecord, Influence, Interference
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.service_requests import HANG_S
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.prove import fault_history
 from evenkeel.chaos.prove.findings import Findings
-from evenkeel.chaos.prove.model import Application, Kind, PlannedFault, own_target
+from evenkeel.chaos.prove.model import Application, FaultKind, PlannedFault, own_target
 from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.trial import Requests, Trial
 from evenkeel.chaos.result import FAIL, UNKNOWN, Result
@@ -41,17 +41,17 @@ class Failing(NamedTuple):
 
     start: float
     end: float = inf
-    outcome: Outcome = Outcome.STATUS
+    outcome: ProbeOutcome = ProbeOutcome.STATUS
     status: int = 503
     duration_s: float = 0.01
 
 
 def hanging(start: float, end: float = inf) -> Failing:
-    return Failing(start, end, Outcome.TIMEOUT, 0, HANG_S)
+    return Failing(start, end, ProbeOutcome.TIMEOUT, 0, HANG_S)
 
 
 def refused(start: float, end: float = inf) -> Failing:
-    return Failing(start, end, Outcome.REFUSED, 0)
+    return Failing(start, end, ProbeOutcome.REFUSED, 0)
 
 
 def requests(
@@ -64,7 +64,7 @@ def requests(
     samples = []
     for seq in range((end - START) * RATE):
         at = START + seq / RATE
-        period = next((each for each in periods if each.start <= at < each.end), Failing(at, at, Outcome.OK, 200))
+        period = next((each for each in periods if each.start <= at < each.end), Failing(at, at, ProbeOutcome.OK, 200))
         samples.append(Sample.of(name, seq, at, at, at + period.duration_s, period.outcome, period.status))
     samples = [
         replace(each, error="late") if each.ok and each.duration_s > target.timeout_s else each for each in samples
@@ -89,7 +89,7 @@ def new_pod(service: str, *ready: float, **fields: Any) -> PodLife:
     return PodLife(f"{service}-new", f"{service}-new", (service,), created=1, ready=list(ready), **fields)
 
 
-def fault(kind: Kind, *names: str) -> PlannedFault:
+def fault(kind: FaultKind, *names: str) -> PlannedFault:
     """Return a fault on some services, or for a stage on calls such as `web>db`. One on nodes hits the node `a`."""
     if isinstance(kind, Stage):
         subjects = [Subject(name.partition(">")[0], None, name.partition(">")[2], kind) for name in names]
@@ -139,7 +139,7 @@ def concluded(result: Result) -> Conclusion:
 class Rehearsal:
     """A run in which a function says what each fault shows."""
 
-    def __init__(self, application: Application, *kinds: Kind, findings: Findings | None = None) -> None:
+    def __init__(self, application: Application, *kinds: FaultKind, findings: Findings | None = None) -> None:
         self.application = application
         self.findings = findings or Findings()
         self.faults: list[PlannedFault] = []

@@ -21,7 +21,7 @@ import pytest
 from evenkeel import testing
 from evenkeel.audit import catalogue, verdict
 from evenkeel.audit.expect import Expect
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks.evaluation import evaluate
@@ -87,7 +87,7 @@ def controls_failed_by_lab_tests() -> Iterator[str]:
 
 def evaluate_recovery(
     control: str, run: Run, profile: Profile, before: Sequence[Result] = (), workloads: Sequence[Any] = ()
-) -> Outcome:
+) -> ControlOutcome:
     """Evaluate a control on the results of `run(name, target)`.
 
     `before` and `workloads` provide the control's `experiments` and `workloads` fixtures.
@@ -110,7 +110,7 @@ def evaluate_recovery(
     return verdict.evaluate_control(replayed, Snapshot({}, source="live"), {})
 
 
-def evaluate_recording(recording: Recording) -> Outcome:
+def evaluate_recording(recording: Recording) -> ControlOutcome:
     """Evaluate the current control on a recording, replaying its experiments in order."""
     waiting = list(recording.results)
 
@@ -124,6 +124,6 @@ def evaluate_recording(recording: Recording) -> Outcome:
     return evaluate_recovery(recording.control, run, profiles.load(recording.profile), recording.results)
 
 
-def reasons(outcome: Outcome) -> str:
+def reasons(outcome: ControlOutcome) -> str:
     """Return the open findings as one string."""
     return " | ".join(f"{finding.object}: {finding.message}" for finding in outcome.open_findings)

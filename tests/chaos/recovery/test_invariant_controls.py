@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.audit import catalogue, verdict
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.chaos.checks import acknowledged_writes, audits, coupled_restarts, single_leader
 from evenkeel.chaos.result import UNKNOWN, Check, Result
 from evenkeel.kube.snapshot.snapshot import Snapshot
@@ -23,7 +23,7 @@ def experiment(name: str, *checks: Check) -> Result:
     return Result(name=name, verdict=UNKNOWN, checks=list(checks))
 
 
-def evaluate_recovery(control: str, *experiments: Result) -> Outcome:
+def evaluate_recovery(control: str, *experiments: Result) -> ControlOutcome:
     return verdict.evaluate_control(
         catalogue.all_controls()[control], Snapshot({}, source="live"), {"experiments": list(experiments)}
     )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.audit.verdict import Outcome
+from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.base import profile as profiles
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result
 from tests.chaos.recovery.seen_failing import evaluate_recovery, reasons
@@ -12,7 +12,7 @@ PASSED = Result(name="partition", verdict=PASS)
 LOST = Result(name="partition", verdict=FAIL, checks=[Check(name="writes", verdict=FAIL, message="2 were lost")])
 
 
-def evaluate_partitions(halves: Result, one_way: Result, minority: Result) -> tuple[Outcome, list[str]]:
+def evaluate_partitions(halves: Result, one_way: Result, minority: Result) -> tuple[ControlOutcome, list[str]]:
     by_target, broken = {"halves": halves, "one-way": one_way, "minority-master": minority}, []
 
     def run(_: str, target: str = "") -> Result:

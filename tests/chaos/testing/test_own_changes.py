@@ -34,7 +34,7 @@ from evenkeel.chaos.faults.nodes import eviction
 from evenkeel.chaos.faults.pods import rollback_progress
 from evenkeel.chaos.history import follower
 from evenkeel.chaos.safety import safety_session
-from evenkeel.chaos.safety.monitor import Condition
+from evenkeel.chaos.safety.monitor import StopCondition
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError, RollbackError
 from evenkeel.kube import api_resources, field_managers
 from evenkeel.kube.access import ClusterError
@@ -584,7 +584,7 @@ def test_a_stop_condition_ends_the_wait_for_a_rollout(
     shop: Shop, chaos: Chaos, result: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     upgraded: list[float] = []
-    alert = Condition("alert", lambda: "firing" if upgraded and time.monotonic() > upgraded[0] + 1 else "")
+    alert = StopCondition("alert", lambda: "firing" if upgraded and time.monotonic() > upgraded[0] + 1 else "")
     monkeypatch.setattr(stop_conditions, "on_prometheus", lambda _: [alert])
     with suppress(Failed), chaos.observe(app=shop.app):
         shop.upgrade()

@@ -18,7 +18,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.steps import preparation
-from evenkeel.chaos.safety.monitor import Condition
+from evenkeel.chaos.safety.monitor import StopCondition
 from evenkeel.cli.custom_suites import imported_afresh
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.clusters.kind import kind
@@ -325,7 +325,7 @@ def test_a_signal_during_the_block_of_a_fixture_still_tears_down_the_other_fixtu
 def test_a_stop_condition_fails_every_test_that_relies_on_the_block_of_a_fixture(
     run: Run, api: FakeApi, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    alert = Condition("alert", lambda: "firing" if api.app_outage_s else "")
+    alert = StopCondition("alert", lambda: "firing" if api.app_outage_s else "")
     monkeypatch.setattr("evenkeel.chaos.experiment.steps.stop_conditions.on_prometheus", lambda _: [alert])
     tests = """
 def test_interrupted(drained): api.app_outage_s = 1; time.sleep(30)

@@ -13,7 +13,7 @@ from typing import Any
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.prober.config import Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.kube.client import Client
 from tests.adversarial.secrets.authority import Authority
 from tests.apiserver import ApiServer
@@ -79,11 +79,13 @@ def prober(client: Client, path: str, folder: Path) -> Prober:
     return Prober(Config(targets=[target], samples=str(folder / "samples"), api=client.endpoint()))
 
 
-def wait_for(running: Prober, outcome: Outcome | None = None) -> set[Outcome]:
+def wait_for(running: Prober, outcome: ProbeOutcome | None = None) -> set[ProbeOutcome]:
     """Wait until the latest probe that was sent has this outcome, or any. Return all outcomes so far."""
     for _ in attempts(30, 0.05):
         outcomes = [
-            sample.outcome for sample in running.recording().samples["api"] if sample.outcome is not Outcome.SKIPPED
+            sample.outcome
+            for sample in running.recording().samples["api"]
+            if sample.outcome is not ProbeOutcome.SKIPPED
         ]
         if outcomes and outcome in (None, outcomes[-1]):
             return set(outcomes)

@@ -14,7 +14,7 @@ import yaml
 
 from evenkeel.chaos.clients.prober import api
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.prober.transport import Response
 from evenkeel.chaos.safety.kubeconfig_cache import KubeconfigCache
 from evenkeel.kube import kubeconfig
@@ -160,7 +160,7 @@ def test_certificates_without_key_identifiers_are_accepted(tmp_path: Path, monke
         client = connect(open_cluster("kubeconfig", file))
         assert client.request("GET", "/", {}, (30, 30)).status == 200
         with prober(client, "/", tmp_path) as running:
-            assert wait_for(running) == {Outcome.OK}
+            assert wait_for(running) == {ProbeOutcome.OK}
 
 
 @pytest.mark.filterwarnings("error::urllib3.exceptions.InsecureRequestWarning")

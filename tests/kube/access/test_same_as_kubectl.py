@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 import yaml
 
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.context.settings import from_environment
 from evenkeel.chaos.safety.kubeconfig_cache import KubeconfigCache
 from evenkeel.kube import kubeconfig, official_client, pod_stream
@@ -92,7 +92,7 @@ def by_port_forward(cluster: Cluster, pod: str) -> None:
 
 def by_prober(cluster: Cluster, pod: str) -> None:
     with prober(connect(cluster), f"{PODS}/{pod}", Path.cwd()) as running:
-        assert wait_for(running) == {Outcome.STATUS}
+        assert wait_for(running) == {ProbeOutcome.STATUS}
 
 
 def by_chaosk8s(cluster: Cluster, pod: str) -> None:
@@ -177,7 +177,7 @@ def test_probe_that_fails_on_proxy_or_credentials_is_not_counted(case: Any, tmp_
 def test_a_dead_server_behind_a_proxy_is_an_outage(proxy: str, environment: AccessEnvironment, tmp_path: Path) -> None:
     client = Client({"server": "https://127.0.0.1:1", "proxy-url": proxy.format(**environment.proxies)}, {})
     with prober(client, "/version", tmp_path) as running:
-        assert wait_for(running) == {Outcome.REFUSED}
+        assert wait_for(running) == {ProbeOutcome.REFUSED}
 
 
 def with_plugin(environment: AccessEnvironment, plugin: Plugin) -> Client:
@@ -237,19 +237,19 @@ def test_plugin_that_returns_rejected_tokens_is_rate_limited(environment: Access
     assert len(plugin.runs) <= 2 + time.monotonic() - started_at
 
 
-@pytest.mark.parametrize(("path", "then"), [("/version", Outcome.OK), (f"{PODS}/web/proxy/", Outcome.STATUS)])
+@pytest.mark.parametrize(("path", "then"), [("/version", ProbeOutcome.OK), (f"{PODS}/web/proxy/", ProbeOutcome.STATUS)])
 def test_persistent_connections_switch_to_a_new_certificate(
-    path: str, then: Outcome, environment: AccessEnvironment, tmp_path: Path
+    path: str, then: ProbeOutcome, environment: AccessEnvironment, tmp_path: Path
 ) -> None:
     plugin = Plugin(tmp_path)
     plugin.issue(pair=environment.authority.pair("ann", valid_s=-60))
     client = with_plugin(environment, plugin)
     with prober(client, path, tmp_path) as running:
-        assert wait_for(running) == {Outcome.UNAUTHORIZED}
+        assert wait_for(running) == {ProbeOutcome.UNAUTHORIZED}
         plugin.issue(pair=environment.authority.pair("ann"))
         assert whoami(client)["username"] == "ann"
         running.update(client.endpoint())
-        assert wait_for(running, then) == {Outcome.UNAUTHORIZED, then}
+        assert wait_for(running, then) == {ProbeOutcome.UNAUTHORIZED, then}
 
 
 def test_the_end_of_a_stream_can_be_acknowledged_through_an_https_proxy(environment: AccessEnvironment) -> None:

@@ -9,7 +9,7 @@ import pytest
 from evenkeel.base import profile
 from evenkeel.chaos.checks.recoveries import follows_rollback
 from evenkeel.chaos.faults.catalogue import all_faults
-from evenkeel.chaos.faults.observation import Step
+from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.kube import clusters
 from evenkeel.kube.clusters.detection import select_profile
 
@@ -62,6 +62,6 @@ def test_profile_can_tighten_recovery_objectives() -> None:
 
 
 def test_pods_that_come_back_with_their_node_were_not_replaced() -> None:
-    step = Step("recovered", 128.0, "replacement-ready", "")
+    step = RecoveryStep("recovered", 128.0, "replacement-ready", "")
     assert follows_rollback(step, rollback_at=120.0)
     assert not follows_rollback(step, rollback_at=130.0)

@@ -11,7 +11,7 @@ import pytest
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.safety import promql
-from evenkeel.chaos.safety.monitor import Condition, evaluate
+from evenkeel.chaos.safety.monitor import StopCondition, evaluate
 from evenkeel.kube.prometheus.client import Prometheus
 from tests.kube.prometheus import real
 
@@ -39,7 +39,7 @@ def prometheus(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]
         yield client
 
 
-def state(condition: Condition) -> str:
+def state(condition: StopCondition) -> str:
     trigger = evaluate(condition)
     if trigger is None:
         return CLEAR
@@ -81,11 +81,11 @@ def state(condition: Condition) -> str:
     ],
 )
 def test_an_expression_is_clear_only_if_it_has_data(prometheus: Prometheus, query: str, expected: str) -> None:
-    assert state(Condition(query, partial(promql.expression_holds, prometheus, query))) == expected
+    assert state(StopCondition(query, partial(promql.expression_holds, prometheus, query))) == expected
 
 
 @pytest.mark.parametrize(
     ("name", "expected"), [("Checkout*", MET), ("Cart*", CLEAR), ("Misspelt", UNEVALUATED), ("Broken", UNEVALUATED)]
 )
 def test_an_alert_is_clear_only_if_its_rule_is_evaluated(prometheus: Prometheus, name: str, expected: str) -> None:
-    assert state(Condition(name, partial(promql.alert_firing, prometheus, name))) == expected
+    assert state(StopCondition(name, partial(promql.alert_firing, prometheus, name))) == expected

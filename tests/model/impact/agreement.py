@@ -18,7 +18,7 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.impact.prediction.predict import predict
-from evenkeel.model.impact.prediction.targets import Request
+from evenkeel.model.impact.prediction.targets import PredictionRequest
 
 OK = TargetImpact(effect=Effect.OK)
 
@@ -27,7 +27,7 @@ def _predictions(snapshot: Snapshot, profile: Profile, scenario: Scenario) -> It
     nodes = snapshot.list_objects(Node)
     kind = "Zone" if scenario is Scenario.ZONE else "Node"
     for name in sorted({node.zone if scenario is Scenario.ZONE else node.name for node in nodes} - {""}):
-        yield f"{kind} {name}", predict(snapshot, profile, Request(scenario, [name]))
+        yield f"{kind} {name}", predict(snapshot, profile, PredictionRequest(scenario, [name]))
 
 
 def _impact(cell: Cell) -> TargetImpact:

@@ -23,7 +23,7 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.impact.matrix import estimate_matrix
 from evenkeel.model.impact.prediction.predict import predict
-from evenkeel.model.impact.prediction.targets import Request
+from evenkeel.model.impact.prediction.targets import PredictionRequest
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.repository import RenderOptions
 from tests.audit.fixing import repositories
@@ -123,7 +123,7 @@ def check_fix(directory: Path) -> None:
 
 def test_simulate_fails_the_drain_of_a_rollout_without_a_service_as_audit_does() -> None:
     cluster = snapshot(*nodes("a1 b1 c1"), *rollout_without_a_service())
-    assert predict(cluster, KUBEADM, Request(Scenario.DRAIN, ["a1"])).verdict == "fail"
+    assert predict(cluster, KUBEADM, PredictionRequest(Scenario.DRAIN, ["a1"])).verdict == "fail"
     check_cluster(cluster)
 
 

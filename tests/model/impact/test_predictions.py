@@ -17,7 +17,7 @@ from benchmarks.predicted.services import SERVICES, webhooks, with_callees
 from evenkeel.base.result.matrix import Cell, Dependency, Effect, Matrix, Row, Scenario, Strength, TargetImpact
 from evenkeel.chaos.clients.prober.config import Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
@@ -34,7 +34,7 @@ def probes(fails: Callable[[float, int], bool], until: float = 60.0) -> list[Sam
     samples = []
     for number in range(int(until / INTERVAL_S)):
         at = number * INTERVAL_S
-        outcome = Outcome.REFUSED if at > INJECTED_S and fails(at - INJECTED_S, number) else Outcome.OK
+        outcome = ProbeOutcome.REFUSED if at > INJECTED_S and fails(at - INJECTED_S, number) else ProbeOutcome.OK
         samples.append(Sample.of("probe", number, at, at, at + 0.01, outcome))
     return samples
 

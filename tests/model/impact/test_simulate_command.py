@@ -21,7 +21,7 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.impact.prediction.predict import predict
-from evenkeel.model.impact.prediction.targets import Request, RequestError
+from evenkeel.model.impact.prediction.targets import PredictionRequest, RequestError
 from tests.model.impact.clusters import SLEEPS, Manifest, container, node, pdb, pods, snapshot, web
 from tests.model.simulation import builders
 
@@ -63,7 +63,7 @@ def prediction_of(objects: Sequence[Manifest], scenario: Scenario, *names: str, 
     readable = {model: items for model, items in parsed.objects.items() if model is not unreadable}
     errors = {unreadable: "forbidden"} if unreadable else {}
     state = Snapshot(readable, source="saved", taken=parsed.taken, unreadable=errors)
-    return predict(state, profile.load("kubeadm"), Request(scenario, names))
+    return predict(state, profile.load("kubeadm"), PredictionRequest(scenario, names))
 
 
 def test_a_harmless_drain_passes_and_shows_the_move(simulate: Simulate) -> None:
@@ -127,7 +127,7 @@ def test_bad_input_is_explained_and_exits_with_4(simulate: Simulate, arguments: 
 
 def test_manifests_are_refused_because_their_nodes_are_made_up() -> None:
     with pytest.raises(RequestError, match="manifests have no nodes"):
-        predict(snapshot(*web(2), live=False), profile.load("kubeadm"), Request(Scenario.DRAIN, ["a1"]))
+        predict(snapshot(*web(2), live=False), profile.load("kubeadm"), PredictionRequest(Scenario.DRAIN, ["a1"]))
 
 
 def test_a_workload_without_a_service_outside_the_scope_blocks_the_drain(simulate: Simulate) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import pytest
 
 from benchmarks.oracle.comparison import CellComparison, Verdict, describe, summarize
-from benchmarks.oracle.recording import Outcome, Run
+from benchmarks.oracle.recording import ObservedImpact, Run
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
 
 SERVICE = "shop/web"
@@ -18,7 +18,7 @@ def compared(estimate: str, first: Sequence[str], repeats: Sequence[str] = (), *
         Run(
             scenario=Scenario.DRAIN,
             targets=[f"node-{number}"],
-            outcomes={SERVICE: Outcome(Effect(effect), "Insufficient cpu")},
+            outcomes={SERVICE: ObservedImpact(Effect(effect), "Insufficient cpu")},
             repeat=repeat,
         )
         for repeat, effects in ((False, first), (True, repeats))

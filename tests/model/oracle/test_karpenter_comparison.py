@@ -13,7 +13,7 @@ from benchmarks.oracle.karpenter import comparison, generator
 from benchmarks.oracle.karpenter.comparison import Compared
 from benchmarks.oracle.karpenter.recorder import Follower
 from benchmarks.oracle.karpenter.recording import Observation, Rotation, Rotations, Trigger
-from benchmarks.oracle.recording import Outcome, Recording, Run
+from benchmarks.oracle.recording import ObservedImpact, Recording, Run
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.kube.objects.pod import Pod
 
@@ -51,7 +51,7 @@ def test_an_outage_that_does_not_end_is_counted_until_the_recording_does() -> No
 def compared(estimate: Cell, *observed: Effect) -> Compared:
     """Compare the estimate with one run for each effect. A run that is stuck has no outage."""
     runs = [
-        Run(scenario=Scenario.UPGRADE, targets=["blue"], outcomes={SERVICE: Outcome(effect)}, repeat=number > 0)
+        Run(scenario=Scenario.UPGRADE, targets=["blue"], outcomes={SERVICE: ObservedImpact(effect)}, repeat=number > 0)
         for number, effect in enumerate(observed)
     ]
     cluster = Recording(

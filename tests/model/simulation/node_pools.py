@@ -12,7 +12,7 @@ from evenkeel.base.result.matrix import Cell, Scenario
 from evenkeel.base.result.prediction import Prediction
 from evenkeel.model.impact import matrix
 from evenkeel.model.impact.prediction.predict import predict
-from evenkeel.model.impact.prediction.targets import Request
+from evenkeel.model.impact.prediction.targets import PredictionRequest
 from tests.model.impact.clusters import Manifest, snapshot
 from tests.model.simulation.builders import apart, app, budget, cell_of, cluster_object, nodes
 
@@ -45,4 +45,4 @@ def upgrade_cell(*objects: Manifest, **settings: Any) -> Cell:
 
 
 def prediction(*objects: Manifest, **settings: Any) -> Prediction:
-    return predict(snapshot(*objects), policy(settings), Request(Scenario.UPGRADE, ["all"]))
+    return predict(snapshot(*objects), policy(settings), PredictionRequest(Scenario.UPGRADE, ["all"]))

@@ -8,7 +8,7 @@ import pytest
 
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.model.impact.prediction.predict import predict
-from evenkeel.model.impact.prediction.targets import Request
+from evenkeel.model.impact.prediction.targets import PredictionRequest
 from evenkeel.model.simulation.upgrades.pools import read_descriptions
 from tests.model.impact.clusters import NOON, Manifest, snapshot
 from tests.model.simulation.builders import app, budget, nodes, state
@@ -110,12 +110,14 @@ def test_a_schedule_that_karpenter_rejects_rules_out_a_go(schedule: str) -> None
     assert (result.verdict, ["invalid schedule" in each for each in result.unknowns]) == ("unknown", [True])
 
 
-@pytest.mark.parametrize("request_", [Request(Scenario.UPGRADE, ["all"]), Request(Scenario.DRAIN, ["a1"])])
+@pytest.mark.parametrize(
+    "request_", [PredictionRequest(Scenario.UPGRADE, ["all"]), PredictionRequest(Scenario.DRAIN, ["a1"])]
+)
 @pytest.mark.parametrize(
     ("overdue_s", "finalizers", "verdict"), [(-10, [], "pass"), (600, [], "unknown"), (0, ["a.io/b"], "unknown")]
 )
 def test_a_pod_that_is_stuck_in_terminating_rules_out_a_go(
-    request_: Request, overdue_s: int, finalizers: list[str], verdict: str
+    request_: PredictionRequest, overdue_s: int, finalizers: list[str], verdict: str
 ) -> None:
     pod = app("old", "a1")[-1]
     deleted = (NOON - timedelta(seconds=overdue_s)).strftime("%Y-%m-%dT%H:%M:%SZ")

@@ -7,7 +7,7 @@ from pathlib import Path
 from evenkeel.base.result.model import Verdict, Waiver
 from evenkeel.report.history import wording
 from evenkeel.report.history.trends import History, Status, Trend
-from evenkeel.report.points import Kind, Subject
+from evenkeel.report.points import Kind, TrackedSubject
 from tests.report.history.synthetic_runs import history, nightly_run, replica_control, takeover
 
 CART = "Deployment shop/cart"
@@ -16,7 +16,7 @@ PASSING = replica_control(Verdict.PASS)
 
 
 def trend(run_history: History, kind: Kind, name: str, part: str = "") -> Trend:
-    return next(each for each in run_history.trends if each.subject == Subject(kind, name, part))
+    return next(each for each in run_history.trends if each.subject == TrackedSubject(kind, name, part))
 
 
 def finding(run_history: History, object_: str) -> Trend:

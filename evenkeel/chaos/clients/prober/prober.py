@@ -16,7 +16,7 @@ import msgspec
 
 from evenkeel.base.confidentiality import private_files
 from evenkeel.chaos.clients.prober.config import STOP_COMMAND, Config
-from evenkeel.chaos.clients.prober.sample import Recording, SamplesError, read
+from evenkeel.chaos.clients.prober.sample import ProbeRecording, SamplesError, read
 from evenkeel.kube.connection.endpoint import Endpoint
 
 START_TIMEOUT_S = 20.0
@@ -127,7 +127,7 @@ class Prober:
             self._process.kill()
             self._process.communicate()
 
-    def recording(self) -> Recording:
+    def recording(self) -> ProbeRecording:
         """Read the samples recorded so far. While the prober runs, they are up to 0.1 s behind.
 
         Raises:

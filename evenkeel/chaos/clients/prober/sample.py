@@ -24,7 +24,7 @@ from evenkeel.chaos.history.calls import Call
 FORMAT = "evenkeel.samples/v4"
 
 
-class Outcome(IntEnum):
+class ProbeOutcome(IntEnum):
     """The outcome of a probe: a success, a kind of failure, or a reason why it is inconclusive."""
 
     OK = 0
@@ -51,28 +51,28 @@ class Outcome(IntEnum):
     @property
     def conclusive(self) -> bool:
         """Return whether the outcome is a success or failure of the target, rather than a gap in the measurement."""
-        return self < Outcome.UNAUTHORIZED
+        return self < ProbeOutcome.UNAUTHORIZED
 
 
 ERRORS = {
-    Outcome.OK: "",
-    Outcome.REFUSED: "connection refused",
-    Outcome.RESET: "connection reset",
-    Outcome.TIMEOUT: "timed out",
-    Outcome.UNREACHABLE: "host unreachable",
-    Outcome.NAME: "host not found",
-    Outcome.TLS: "TLS failed",
-    Outcome.PROTOCOL: "response in another protocol, or malformed",
-    Outcome.CLOSED: "connection closed without a response",
-    Outcome.CONTENT: "response without the expected text",
-    Outcome.TOO_LARGE: "response too large",
-    Outcome.NOT_SERVING: "gRPC health check did not return SERVING",
-    Outcome.UNAUTHORIZED: "the cluster credentials were expired or rejected (401)",
-    Outcome.NO_PROXY: "the proxy could not be used",
-    Outcome.UNSEEN: "the prober did not run",
-    Outcome.CACHED: "responses came from a cache",
-    Outcome.SKIPPED: "no probe was sent",
-    Outcome.ABANDONED: "the prober was stopped before the responses arrived",
+    ProbeOutcome.OK: "",
+    ProbeOutcome.REFUSED: "connection refused",
+    ProbeOutcome.RESET: "connection reset",
+    ProbeOutcome.TIMEOUT: "timed out",
+    ProbeOutcome.UNREACHABLE: "host unreachable",
+    ProbeOutcome.NAME: "host not found",
+    ProbeOutcome.TLS: "TLS failed",
+    ProbeOutcome.PROTOCOL: "response in another protocol, or malformed",
+    ProbeOutcome.CLOSED: "connection closed without a response",
+    ProbeOutcome.CONTENT: "response without the expected text",
+    ProbeOutcome.TOO_LARGE: "response too large",
+    ProbeOutcome.NOT_SERVING: "gRPC health check did not return SERVING",
+    ProbeOutcome.UNAUTHORIZED: "the cluster credentials were expired or rejected (401)",
+    ProbeOutcome.NO_PROXY: "the proxy could not be used",
+    ProbeOutcome.UNSEEN: "the prober did not run",
+    ProbeOutcome.CACHED: "responses came from a cache",
+    ProbeOutcome.SKIPPED: "no probe was sent",
+    ProbeOutcome.ABANDONED: "the prober was stopped before the responses arrived",
 }
 
 
@@ -84,7 +84,7 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
 
     seq: int
     scheduled: float
-    outcome: Outcome
+    outcome: ProbeOutcome
     status: int
 
     @property
@@ -92,7 +92,9 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
         return self.scheduled
 
     @classmethod
-    def of(cls, name: str, seq: int, due: float, start: float, end: float, outcome: Outcome, status: int = 0) -> Sample:
+    def of(
+        cls, name: str, seq: int, due: float, start: float, end: float, outcome: ProbeOutcome, status: int = 0
+    ) -> Sample:
         """Return the sample of a probe that was sent at `start` and had its outcome at `end`."""
         error = ERRORS.get(outcome, f"status {status}")
         return cls(name, start, round(end - start, 6), error, seq=seq, scheduled=due, outcome=outcome, status=status)
@@ -117,7 +119,7 @@ class _EndMarker(msgspec.Struct, frozen=True):
     suspended_s: float
 
 
-class Recording(msgspec.Struct, frozen=True, kw_only=True):
+class ProbeRecording(msgspec.Struct, frozen=True, kw_only=True):
     """The targets and samples of one samples file."""
 
     targets: Sequence[Target]
@@ -126,7 +128,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     suspended_s: float | None = None  # how long the machine was suspended; None: the file has no end marker
 
     @property
-    def public(self) -> Recording:
+    def public(self) -> ProbeRecording:
         """A copy that is safe to write to disk."""
         return msgspec.structs.replace(self, targets=[target.public for target in self.targets])
 
@@ -152,7 +154,7 @@ def by_target(samples: Sequence[Sample], targets: Sequence[Target]) -> dict[str,
 _sample_decoder = msgspec.json.Decoder(Sample)
 
 
-def read(path: Path) -> Recording:
+def read(path: Path) -> ProbeRecording:
     """Read a samples file, which may still be growing. An incomplete last line is ignored.
 
     Raises:
@@ -184,7 +186,7 @@ def read(path: Path) -> Recording:
         samples = by_target(_sample_decoder.decode_lines(records), header.targets)
     except (msgspec.MsgspecError, KeyError, ValueError) as error:
         raise SamplesError(f"{path}: samples were changed after the prober had written them ({error})") from error
-    return Recording(targets=header.targets, samples=samples, began=header.began, suspended_s=suspended_s)
+    return ProbeRecording(targets=header.targets, samples=samples, began=header.began, suspended_s=suspended_s)
 
 
 def stream(path: Path) -> Iterator[Sample]:

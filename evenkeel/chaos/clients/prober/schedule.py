@@ -13,7 +13,7 @@ from collections.abc import Callable
 
 from evenkeel.chaos.clients.prober import api, grpc, http, transport
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.kube.connection.endpoint import Endpoint
 
 TIMER_TOLERANCE_S = 0.0005  # the loop's timers have a resolution of 1 ms, so waking this early counts as on time
@@ -75,7 +75,7 @@ class ProbeScheduler:
                 await asyncio.sleep(due - now)
                 now = time.monotonic()
             if now - due > self._target.interval_s:
-                self._record(Sample.of(self._target.name, seq, due, now, now, Outcome.SKIPPED))
+                self._record(Sample.of(self._target.name, seq, due, now, now, ProbeOutcome.SKIPPED))
                 continue
             probe = asyncio.create_task(self._probe(seq, due))
             self._in_flight.add(probe)
@@ -101,7 +101,7 @@ class ProbeScheduler:
             status = response.status
             outcome = self._classify(response, started)
         except asyncio.CancelledError:
-            outcome = Outcome.ABANDONED
+            outcome = ProbeOutcome.ABANDONED
         except Exception as error:
             outcome = transport.classify_error(error)
         self._record(Sample.of(self._target.name, seq, due, started, time.monotonic(), outcome, status))
@@ -128,16 +128,16 @@ class ProbeScheduler:
         body = self._target.body
         return (body.replace("{seq}", str(seq)) if self._target.substitute_seq else body).encode()
 
-    def _classify(self, response: transport.Response, started: float) -> Outcome:
+    def _classify(self, response: transport.Response, started: float) -> ProbeOutcome:
         low, high = self._target.good_status
         if api.rejects_credentials(self._target, response):
-            return Outcome.UNAUTHORIZED
+            return ProbeOutcome.UNAUTHORIZED
         if response.cached:
-            return Outcome.CACHED
+            return ProbeOutcome.CACHED
         if not low <= response.status <= high:
-            return Outcome.STATUS
+            return ProbeOutcome.STATUS
         if not response.serving:
-            return Outcome.NOT_SERVING
+            return ProbeOutcome.NOT_SERVING
         if time.monotonic() - started > self._target.timeout_s:
-            return Outcome.UNSEEN  # the timeout did not fire in time, so this process must have been stalled
-        return Outcome.OK if self._expected in response.body else Outcome.CONTENT
+            return ProbeOutcome.UNSEEN  # the timeout did not fire in time, so this process must have been stalled
+        return ProbeOutcome.OK if self._expected in response.body else ProbeOutcome.CONTENT

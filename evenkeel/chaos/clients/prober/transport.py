@@ -14,7 +14,7 @@ import msgspec
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.kube.connection.proxy import ProxyError
 from evenkeel.kube.tls import Tls
 
@@ -165,20 +165,20 @@ class TcpConnection(Connection):
         return Response(body=received)
 
 
-_OUTCOMES: dict[type[Exception], Outcome] = {
-    ProxyError: Outcome.NO_PROXY,
-    TimeoutError: Outcome.TIMEOUT,
-    ConnectionRefusedError: Outcome.REFUSED,
-    ssl.SSLError: Outcome.TLS,
-    ConnectionError: Outcome.RESET,
-    EOFError: Outcome.CLOSED,
-    ProtocolError: Outcome.PROTOCOL,
-    TooLargeError: Outcome.TOO_LARGE,
-    socket.gaierror: Outcome.NAME,
-    OSError: Outcome.UNREACHABLE,
+_OUTCOMES: dict[type[Exception], ProbeOutcome] = {
+    ProxyError: ProbeOutcome.NO_PROXY,
+    TimeoutError: ProbeOutcome.TIMEOUT,
+    ConnectionRefusedError: ProbeOutcome.REFUSED,
+    ssl.SSLError: ProbeOutcome.TLS,
+    ConnectionError: ProbeOutcome.RESET,
+    EOFError: ProbeOutcome.CLOSED,
+    ProtocolError: ProbeOutcome.PROTOCOL,
+    TooLargeError: ProbeOutcome.TOO_LARGE,
+    socket.gaierror: ProbeOutcome.NAME,
+    OSError: ProbeOutcome.UNREACHABLE,
 }
 
 
-def classify_error(error: Exception) -> Outcome:
+def classify_error(error: Exception) -> ProbeOutcome:
     """Return the kind of failure that an exception of a probe stands for."""
-    return next((outcome for kind, outcome in _OUTCOMES.items() if isinstance(error, kind)), Outcome.OTHER)
+    return next((outcome for kind, outcome in _OUTCOMES.items() if isinstance(error, kind)), ProbeOutcome.OTHER)

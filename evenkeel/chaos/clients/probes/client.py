@@ -27,7 +27,7 @@ from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import LogError
-from evenkeel.chaos.clients.prober.sample import Recording, by_target
+from evenkeel.chaos.clients.prober.sample import ProbeRecording, by_target
 from evenkeel.chaos.clients.probes import mesh, network_policy, pod_manifest, routes
 from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL, Placement
 from evenkeel.chaos.clients.probes.pod_manifest import CONTAINER
@@ -279,7 +279,7 @@ class Client:
         with self._lock:
             return self._clock_offset + self._lines[max(self._lines)].written_at if self._lines else -math.inf
 
-    def recording(self) -> Recording:
+    def recording(self) -> ProbeRecording:
         """Return the samples read so far, with their times converted to the local monotonic clock."""
         with self._lock:
             offset = self._clock_offset
@@ -289,7 +289,7 @@ class Client:
             for sample in samples
             if offset + sample.scheduled >= self._ready_at
         ]
-        return Recording(targets=self.targets, samples=by_target(converted, self.targets))
+        return ProbeRecording(targets=self.targets, samples=by_target(converted, self.targets))
 
     def forget(self, before: float) -> None:
         """Free the lines that were written before the local monotonic time `before`, except the newest."""

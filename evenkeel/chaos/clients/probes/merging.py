@@ -21,7 +21,7 @@ from evenkeel.chaos.clients.outages import (
     merge_intervals,
 )
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Recording, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample
 
 MARGIN_S = 5.0  # how long before and after a sign of trouble a pod's failures may be its own
 # The pod with the most failures is chosen once for each period of this length. Choosing the worst result for each
@@ -84,7 +84,7 @@ class Merger:
         self._next_slot = [0] * len(targets)
         self._written = [0] * len(targets)
 
-    def merge(self, recordings: Sequence[tuple[Witness, Recording]], until: float) -> Iterator[Sample]:
+    def merge(self, recordings: Sequence[tuple[Witness, ProbeRecording]], until: float) -> Iterator[Sample]:
         """Yield at most one sample for each target and slot, from the previous call's `until` up to this one's.
 
         Within each `PERIOD_S`, the samples of the pod with the most failures are used, and the other pods fill its

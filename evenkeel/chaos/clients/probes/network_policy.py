@@ -32,7 +32,7 @@ API_VERSION = "networking.k8s.io/v1"
 NAME = "evenkeel-probes"
 
 
-class Endpoint(NamedTuple):
+class ConnectionEnd(NamedTuple):
     """The pods at one end of a connection. For a server, `name` identifies its Service and `port` is set."""
 
     name: str
@@ -42,8 +42,8 @@ class Endpoint(NamedTuple):
     protocol: str = "TCP"
 
 
-DNS = Endpoint("the cluster's DNS", "kube-system", {"k8s-app": "kube-dns"}, 53, "UDP")
-ISTIOD = Endpoint("the mesh's control plane", "istio-system", {"app": "istiod", "istio": "pilot"}, 15012)
+DNS = ConnectionEnd("the cluster's DNS", "kube-system", {"k8s-app": "kube-dns"}, 53, "UDP")
+ISTIOD = ConnectionEnd("the mesh's control plane", "istio-system", {"app": "istiod", "istio": "pilot"}, 15012)
 
 
 class Obstacle(NamedTuple):
@@ -80,7 +80,7 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
             return rest.get(f"/api/v1/namespaces/{namespace}", Namespace).labels
         return {NAMESPACE_NAME_LABEL: namespace}
 
-    def covers(peer: NetworkPolicyPeer, own: Endpoint, other: Endpoint) -> bool:
+    def covers(peer: NetworkPolicyPeer, own: ConnectionEnd, other: ConnectionEnd) -> bool:
         if peer.ip_block is not None:
             return peer.ip_block.cidr.endswith("/0") and not peer.ip_block.except_
         if peer.namespace_selector is None and own.namespace != other.namespace:
@@ -88,7 +88,7 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
         in_namespace = matches_or_absent(peer.namespace_selector, namespace_labels(other.namespace))
         return in_namespace and matches_or_absent(peer.pod_selector, other.labels)
 
-    def blocking(direction: Direction, server: Endpoint) -> list[Obstacle]:
+    def blocking(direction: Direction, server: ConnectionEnd) -> list[Obstacle]:
         own, other = (server, probe) if direction == "Ingress" else (probe, server)
         isolating = [
             policy
@@ -103,7 +103,7 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
                 return []
         return [Obstacle(server.name, direction, isolating[0])] if isolating else []
 
-    probe = Endpoint("", placement.namespace, placement.labels)
+    probe = ConnectionEnd("", placement.namespace, placement.labels)
     found = [*blocking("Egress", DNS), *(blocking("Egress", ISTIOD) if placement.in_mesh else ())]
     for service, port in dict.fromkeys((target.service, urlsplit(target.url).port) for target in targets):
         if service and (policies(service.partition("/")[0]) or policies(probe.namespace)):
@@ -112,7 +112,7 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
     return found
 
 
-def _servers(rest: Rest, reference: str, number: int) -> Iterator[Endpoint]:
+def _servers(rest: Rest, reference: str, number: int) -> Iterator[ConnectionEnd]:
     """Yield an endpoint for each pod behind the Service NAMESPACE/NAME, except pods on the host network.
 
     `number` is the Service's port or node port. Each endpoint has the container port that it leads to.
@@ -126,7 +126,7 @@ def _servers(rest: Rest, reference: str, number: int) -> Iterator[Endpoint]:
         for pod in pods:
             if matches_map(service.spec.selector, pod.labels) and not pod.spec.host_network:
                 pod_port = health.port_number(target or number, PodTemplate(spec=pod.spec))
-                yield Endpoint(reference, namespace, pod.labels, pod_port)
+                yield ConnectionEnd(reference, namespace, pod.labels, pod_port)
 
 
 def ingress_rule(namespace: str) -> dict[str, Any]:

@@ -27,7 +27,7 @@ from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import ON_PORT, Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample, conclusive
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample, conclusive
 from evenkeel.chaos.clients.probes import placements, routes, startup, user_probes
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S, ProbePods
@@ -53,7 +53,7 @@ KEPT_ALIVE = " (kept alive)"
 WITH_COOKIES = " (with cookies)"
 
 
-class Series(Struct, frozen=True):
+class RequestHistory(Struct, frozen=True):
     """The calls of one request that was sent in one way, such as on kept-alive connections."""
 
     target: Target
@@ -238,7 +238,7 @@ def _may_be_warming_up(call: Sample) -> bool:
     A Ready pod may not serve requests yet. A 4xx status or a response in another protocol won't change with waiting.
     """
     is_rejected = HTTPStatus.BAD_REQUEST <= call.status < HTTPStatus.INTERNAL_SERVER_ERROR
-    return not (call.ok or is_rejected or call.outcome is Outcome.PROTOCOL)
+    return not (call.ok or is_rejected or call.outcome is ProbeOutcome.PROTOCOL)
 
 
 def at_half_rate(target: Target) -> Target:
@@ -286,9 +286,9 @@ class Sender:
         self._pods = pods
         self._prober = prober
 
-    def series(self) -> list[Series]:
+    def series(self) -> list[RequestHistory]:
         """Return the calls of each request so far, in the order of the targets."""
-        recordings: list[tuple[Recording, float]] = []
+        recordings: list[tuple[ProbeRecording, float]] = []
         for pod in self._pods:
             end = pod.last_line_at  # read first: a later line must not make a sample seem overdue
             recordings.append((pod.recording(), end))
@@ -296,7 +296,9 @@ class Sender:
             end = time.monotonic() - 2 * inside.INTERVAL_S
             recordings.append((self._prober.recording(), end))
         by_name = {name: (samples, end) for recording, end in recordings for name, samples in recording.samples.items()}
-        return [Series(target, _history(target, *by_name[target.name], self.started)) for target in self._targets]
+        return [
+            RequestHistory(target, _history(target, *by_name[target.name], self.started)) for target in self._targets
+        ]
 
     def forget(self, before: float) -> None:
         """Free the pods' samples that had ended by that monotonic time."""

@@ -22,7 +22,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.addresses import variables
 from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.line_file import LineFile
-from evenkeel.chaos.clients.traffic.recording import Recording
+from evenkeel.chaos.clients.traffic.recording import LocustRecording
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.safety.process import terminate_group
 
@@ -112,7 +112,7 @@ class Locust:
             raise LocustfileError(traffic, "there is no such file")
         self._traffic = traffic
         self._records = LineFile()
-        self._recording = Recording()
+        self._recording = LocustRecording()
         self._lock = threading.Lock()  # a stop condition reads from its own thread
         config = {
             "locustfile": str(path),
@@ -176,7 +176,7 @@ class Locust:
             return f"Locust was ended by {signal.Signals(-code).name}"
         return self.recording().error or f"Locust exited with code {code}"
 
-    def recording(self) -> Recording:
+    def recording(self) -> LocustRecording:
         """Return a copy of the records so far. After `stop`, they no longer change."""
         with self._lock:
             if not self._records.file.closed:

@@ -36,7 +36,7 @@ class ObjectiveError(ValueError):
         super().__init__(f"objective {objective.name!r}: {problem}")
 
 
-class Outcome(msgspec.Struct, frozen=True):
+class ObjectiveResult(msgspec.Struct, frozen=True):
     """The result of one objective. `worst` is the value nearest to its limit or furthest beyond it."""
 
     objective: Objective
@@ -232,25 +232,29 @@ def checks(objectives: Sequence[Objective], readings: Mapping[str, Reading]) -> 
     ]
 
 
-def evaluate(objective: Objective, readings: Mapping[str, Reading]) -> Outcome:
+def evaluate(objective: Objective, readings: Mapping[str, Reading]) -> ObjectiveResult:
     """Compare the reading of the objective's query with its limit."""
     reading = readings.get(objective.query, Reading(problem="the experiment ended without evaluating it"))
     outcome = evaluate_series(objective, reading.series, reading.step_count)
-    return Outcome(objective, UNKNOWN, reading.problem) if reading.problem and outcome.verdict != FAIL else outcome
+    return (
+        ObjectiveResult(objective, UNKNOWN, reading.problem) if reading.problem and outcome.verdict != FAIL else outcome
+    )
 
 
-def evaluate_series(objective: Objective, result: Sequence[Series], step_count: int) -> Outcome:
+def evaluate_series(objective: Objective, result: Sequence[Series], step_count: int) -> ObjectiveResult:
     """Compare the result of a range query of `step_count` steps with the limit. Any missing value prevents a pass."""
     values = [value for series in result for value in series.values if not math.isnan(value)]
     if not values:
-        return Outcome(objective, UNKNOWN, "the result was empty or NaN")
+        return ObjectiveResult(objective, UNKNOWN, "the result was empty or NaN")
     worst = _worst(objective, values)
     if not objective.is_met_by(worst):
-        return Outcome(objective, FAIL, f"it reached {worst:.4g}", worst)
+        return ObjectiveResult(objective, FAIL, f"it reached {worst:.4g}", worst)
     missing = max(step_count - sum(not math.isnan(value) for value in series.values) for series in result)
     if missing > 0:
-        return Outcome(objective, UNKNOWN, f"a series was absent or NaN at {missing} of {step_count} evaluations")
-    return Outcome(objective, PASS, f"{worst:.4g} at worst", worst)
+        return ObjectiveResult(
+            objective, UNKNOWN, f"a series was absent or NaN at {missing} of {step_count} evaluations"
+        )
+    return ObjectiveResult(objective, PASS, f"{worst:.4g} at worst", worst)
 
 
 def _worst(objective: Objective, values: Sequence[float]) -> float:

@@ -60,7 +60,7 @@ _decoder: msgspec.json.Decoder[Request | Status | TaskException | _Loaded | _Err
 )
 
 
-class Recording(Struct):
+class LocustRecording(Struct):
     """All records so far. `hosts` is None until the locustfile is imported, and `error` says why Locust gave up."""
 
     requests: list[Request] = []
@@ -149,7 +149,7 @@ class Recording(Struct):
         exceptions = Counter(exception.description for exception in self.exceptions)
         return problems + [f"a task raised {text} ({count} ×)" for text, count in exceptions.most_common(3)]
 
-    def redacted(self) -> Recording:
+    def redacted(self) -> LocustRecording:
         """Return a copy without the credentials that the names of its requests may have."""
         public = cache(redact.message)
         statuses = [replace(old, pending=[(public(name), at) for name, at in old.pending]) for old in self.statuses]
@@ -163,7 +163,7 @@ class LocustRun(Struct, frozen=True, kw_only=True):
     file: str
     users: int
     timeout_s: float
-    recording: Recording
+    recording: LocustRecording
     early_end: str  # why it ended before it was stopped
 
 

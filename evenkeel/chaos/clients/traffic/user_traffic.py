@@ -15,8 +15,8 @@ from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import Locust, LocustfileError
 from evenkeel.chaos.clients.traffic.recording import (
+    LocustRecording,
     LocustRun,
-    Recording,
     Request,
     is_cpu_bound,
 )
@@ -88,7 +88,7 @@ class UserTraffic:
                 hosts = ", ".join(recording.hosts or ())
                 raise LocustfileError(traffic, f"every {name} at {hosts} fails without a disruption ({errors})")
 
-    def _working_recording(self) -> Recording:
+    def _working_recording(self) -> LocustRecording:
         """Return the recording so far. Raises `LocustfileError` if Locust, a task or an `on_start` has failed."""
         if exit_reason := self._locust.exit_reason:
             raise LocustfileError(self._traffic, exit_reason)
@@ -103,7 +103,7 @@ class UserTraffic:
     def _is_evaluated(self, name: str) -> bool:
         return not matches_any_glob(name, self._traffic.observe_only)
 
-    def _evaluated(self, recording: Recording) -> dict[str, list[Request]]:
+    def _evaluated(self, recording: LocustRecording) -> dict[str, list[Request]]:
         by_name = recording.by_name(self._traffic.timeout_s)
         return {name: requests for name, requests in by_name.items() if self._is_evaluated(name)}
 

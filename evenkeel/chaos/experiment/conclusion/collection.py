@@ -17,8 +17,8 @@ from evenkeel.chaos.checks.history import (
 )
 from evenkeel.chaos.checks.record import ExperimentRecord, Stop
 from evenkeel.chaos.clients import access
-from evenkeel.chaos.clients.outages import RESOLUTION_S
-from evenkeel.chaos.clients.prober.sample import Recording, SamplesError
+from evenkeel.chaos.clients.outages import MAX_IGNORED_GAP_S
+from evenkeel.chaos.clients.prober.sample import ProbeRecording, SamplesError
 from evenkeel.chaos.experiment.conclusion import observations
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.experiment.measuring import services
@@ -197,13 +197,13 @@ def _probes(run: ExperimentRun, measurement: Measurement) -> Probes:
     )
 
 
-def recording_problems(measurement: Measurement, recording: Recording) -> list[str]:
+def recording_problems(measurement: Measurement, recording: ProbeRecording) -> list[str]:
     """Return the reasons why the recording may be incomplete for all targets."""
     if measurement.active_prober.ended_early:
         return [f"the prober process exited before the experiment ended: {measurement.active_prober.ended_early}"]
     if recording.suspended_s is None:
         return ["the samples file is incomplete: its end was removed after the prober had written it"]
-    if recording.suspended_s > RESOLUTION_S:
+    if recording.suspended_s > MAX_IGNORED_GAP_S:
         slept = f"{recording.suspended_s:.1f} s"
         return [f"this machine was suspended for {slept} during the measurement: run the experiment again"]
     return []

@@ -18,12 +18,12 @@ from msgspec.structs import replace
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Row, Scenario
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.checks.attribution import Causes, Disruption, Kind
+from evenkeel.chaos.checks.attribution import Causes, Disruption, DisruptionKind
 from evenkeel.chaos.checks.history import unapplied
 from evenkeel.chaos.checks.outage_limit import with_new_limits
 from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.checks.record import ExperimentRecord
-from evenkeel.chaos.checks.series import Series
+from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.checks.verdict import decide
 from evenkeel.chaos.clients.outages import Interval, Window, overlap
 from evenkeel.chaos.clients.prober import config
@@ -44,7 +44,7 @@ Group = tuple[Disruption, ...]
 
 
 @dataclass(frozen=True)
-class Subject:
+class ObservedRequest:
     """One request that is sent repeatedly to one service.
 
     `needs` are the services that this service depends on, directly or indirectly.
@@ -65,8 +65,8 @@ class Observation(Struct, frozen=True, kw_only=True, tag_field="format", tag="ev
     """
 
     period: Interval
-    subjects: Sequence[Subject]
-    series: Mapping[str, Series]
+    subjects: Sequence[ObservedRequest]
+    series: Mapping[str, OutageSeries]
     disruptions: Sequence[Disruption]
     rows: Mapping[str, Row]
     policy: Profile
@@ -168,7 +168,7 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
         target=join_truncated([disruption.target for disruption in group], 4),
         variant="observed",
         observed=scenarios,
-        application=rows[0].workloads[0] if first.kind is Kind.ROLLOUT and rows and rows[0].workloads else "",
+        application=rows[0].workloads[0] if first.kind is DisruptionKind.ROLLOUT and rows and rows[0].workloads else "",
         verdict=UNKNOWN,
         hit=[name for row in rows for name in (*row.workloads, f"Service {row.name}")],
         proof=Proof(
@@ -210,7 +210,7 @@ def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]
     return _judged(result)
 
 
-def _other_windows(series: Series, own: Sequence[Window]) -> list[Window]:
+def _other_windows(series: OutageSeries, own: Sequence[Window]) -> list[Window]:
     """Return the outages of `series` that are not among `own`."""
     starts = {window.start for window in own}
     return [window for window in series.windows if window.start not in starts]
@@ -218,7 +218,7 @@ def _other_windows(series: Series, own: Sequence[Window]) -> list[Window]:
 
 def _target(
     observation: Observation,
-    subject: Subject,
+    subject: ObservedRequest,
     windows: Sequence[Window],
     period: Interval,
     zero: float,

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.outages import Interval, last_healthy_interval
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import Recording, Sample, conclusive
+from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample, conclusive
 from evenkeel.chaos.clients.probes import network_policy
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -26,7 +26,7 @@ POLL_S = 0.2
 MAX_SAMPLE_AGE_S = 1.0  # an older response does not show the current state
 
 
-class NotMeasuredError(Exception):
+class NoBaselineError(Exception):
     """There is no baseline, or the measurement could not start. No fault was injected."""
 
 
@@ -47,13 +47,13 @@ class Baseline:
         """
         for _ in attempts(timeout_s, POLL_S):
             if self.prober is not None and self.prober.ended_early:
-                raise NotMeasuredError(
+                raise NoBaselineError(
                     f"no baseline was measured: the prober process exited before the fault: {self.prober.ended_early}"
                 )
             interval = self.current()
             if interval is not None and interval.length >= length_s:
                 return interval.start
-        raise NotMeasuredError(
+        raise NoBaselineError(
             f"no baseline: timed out after {timeout_s:g} s waiting for {length_s:g} s without a failed probe; "
             f"nothing was changed {self._explanation()}"
         )
@@ -86,12 +86,12 @@ class Baseline:
 
 
 def establish(run: ExperimentRun, measurement: Measurement) -> None:
-    """Wait until no probe has failed for the experiment's `baseline_s` seconds. Raises `NotMeasuredError`."""
+    """Wait until no probe has failed for the experiment's `baseline_s` seconds. Raises `NoBaselineError`."""
     measurement.steady_since = _of(run, measurement).wait(run.experiment.baseline_s, TIMEOUT_S)
 
 
 def reestablish_if_broken(run: ExperimentRun, measurement: Measurement) -> None:
-    """Wait for a new baseline if a probe has failed since the first one. Raises `NotMeasuredError`.
+    """Wait for a new baseline if a probe has failed since the first one. Raises `NoBaselineError`.
 
     The experiment's own preparation can make probes fail.
     """
@@ -122,7 +122,7 @@ def _never_responded(samples: Sequence[Sample]) -> bool:
     return bool(samples) and not any(sample.ok or sample.status for sample in samples)
 
 
-def _failing(recording: Recording) -> list[str]:
+def _failing(recording: ProbeRecording) -> list[str]:
     """Return a description of each target in `recording` whose probes failed or can't be evaluated."""
     return [
         f"{name} {failures}" for name, samples in recording.samples.items() if (failures := _describe_failures(samples))

@@ -7,7 +7,7 @@ import logging
 from evenkeel.base import progress
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
-from evenkeel.chaos.clients.prober.sample import Recording
+from evenkeel.chaos.clients.prober.sample import ProbeRecording
 from evenkeel.chaos.clients.probes import (
     long_timeouts,
     placements,
@@ -186,7 +186,7 @@ def _expected_text(run: ExperimentRun) -> str:
     return "" if run.settings.app_url else run.settings.app_expect
 
 
-def current_recordings(run: ExperimentRun, measurement: Measurement) -> list[Recording]:
+def current_recordings(run: ExperimentRun, measurement: Measurement) -> list[ProbeRecording]:
     """Return the recordings of the clients that have recent samples and whose node the fault does not affect."""
     affected = affected_nodes(run.fault, run.victim)
     return [
@@ -196,7 +196,7 @@ def current_recordings(run: ExperimentRun, measurement: Measurement) -> list[Rec
     ]
 
 
-def latest_recordings(run: ExperimentRun, measurement: Measurement) -> list[Recording]:
+def latest_recordings(run: ExperimentRun, measurement: Measurement) -> list[ProbeRecording]:
     """Return the current recordings of the probe pods or, if no pod has recent samples, their older recordings."""
     hit_nodes = affected_nodes(run.fault, run.victim)
     return current_recordings(run, measurement) or [

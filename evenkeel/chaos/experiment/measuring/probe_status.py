@@ -11,7 +11,7 @@ from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD
 from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
-from evenkeel.chaos.clients.prober.sample import Recording, Sample, SamplesError, conclusive
+from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample, SamplesError, conclusive
 from evenkeel.chaos.experiment.measuring import clients
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.recovery import Clients
@@ -84,7 +84,7 @@ class ProbeStatus(Clients):
             needs_app=not measurement.has_other_clients,
         )
 
-    def _recordings(self) -> list[Recording]:
+    def _recordings(self) -> list[ProbeRecording]:
         """Return the prober's recording so far, or nothing if the prober has ended or its file can't be read."""
         if self.have_ended():
             return []
@@ -94,7 +94,7 @@ class ProbeStatus(Clients):
             logger.debug("not measured: %s", error)
             return []
 
-    def _unsteady(self, inside: Sequence[Recording], without: Collection[str] = ()) -> dict[str, float]:
+    def _unsteady(self, inside: Sequence[ProbeRecording], without: Collection[str] = ()) -> dict[str, float]:
         """Return the last failure of each target that has not recovered, except those of the kinds in `without`."""
         failures: dict[str, float] = {}
         for recording in (*self._recordings(), *inside):

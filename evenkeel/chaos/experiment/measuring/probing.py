@@ -18,7 +18,7 @@ from evenkeel.chaos.clients.probes import long_timeouts, user_probes
 from evenkeel.chaos.clients.probes.api_server import api_target
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import baseline, clients, services
-from evenkeel.chaos.experiment.measuring.baseline import NotMeasuredError
+from evenkeel.chaos.experiment.measuring.baseline import NoBaselineError
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
@@ -70,7 +70,7 @@ def start(run: ExperimentRun, measurement: Measurement) -> None:
             measurement.writer = DataWorkload(data, rate)
             measurement.writer.start()
     except (ProberError, ClusterError, ArtifactError, DataError, OSError) as error:
-        raise NotMeasuredError(f"could not start measuring availability before the fault: {error}") from error
+        raise NoBaselineError(f"could not start measuring availability before the fault: {error}") from error
     baseline.establish(run, measurement)
     services.require_responses(run, measurement)
 

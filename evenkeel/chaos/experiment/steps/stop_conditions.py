@@ -8,7 +8,7 @@ from functools import partial
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.safety import promql
-from evenkeel.chaos.safety.monitor import Condition, evaluate
+from evenkeel.chaos.safety.monitor import StopCondition, evaluate
 from evenkeel.chaos.safety.preflight import Refusal, RefusedError
 from evenkeel.kube.prometheus.client import PrometheusError
 
@@ -21,7 +21,7 @@ def outage_limit_s(run: ExperimentRun) -> float:
     return min(filter(None, (run.settings.stop_after_outage, run.profile.stop.outage_s)), default=0)
 
 
-def on_watchdog(run: ExperimentRun) -> Condition:
+def on_watchdog(run: ExperimentRun) -> StopCondition:
     """Return a condition that stops the fault if the watchdog process is gone.
 
     It is for blocks in which the caller's code runs, because that code does not check the watchdog. The condition is
@@ -32,19 +32,19 @@ def on_watchdog(run: ExperimentRun) -> Condition:
         run.active_session.guard.check()
         return ""
 
-    return Condition("watchdog", check)
+    return StopCondition("watchdog", check)
 
 
-def on_outage(run: ExperimentRun, outage_over: Callable[[float], str]) -> list[Condition]:
+def on_outage(run: ExperimentRun, outage_over: Callable[[float], str]) -> list[StopCondition]:
     """Return the condition on the length of an outage, if there is one.
 
     `outage_over` describes an outage that exceeds the given seconds, or returns an empty string.
     """
     limit_s = outage_limit_s(run)
-    return [Condition(f"outage over {limit_s:g} s", partial(outage_over, limit_s))] if limit_s else []
+    return [StopCondition(f"outage over {limit_s:g} s", partial(outage_over, limit_s))] if limit_s else []
 
 
-def on_prometheus(run: ExperimentRun) -> list[Condition]:
+def on_prometheus(run: ExperimentRun) -> list[StopCondition]:
     """Return the stop conditions on PromQL queries and alerts. They need no probes, so a dry run can evaluate them.
 
     Raises:
@@ -61,12 +61,12 @@ def on_prometheus(run: ExperimentRun) -> list[Condition]:
     if prometheus is None:
         raise RefusedError([Refusal("stop condition", "no Prometheus is configured", "name one with --prometheus-url")])
     return [
-        *(Condition(f"query {query}", partial(promql.expression_holds, prometheus, query)) for query in queries),
-        *(Condition(f"alert {name}", partial(promql.alert_firing, prometheus, name)) for name in alerts),
+        *(StopCondition(f"query {query}", partial(promql.expression_holds, prometheus, query)) for query in queries),
+        *(StopCondition(f"alert {name}", partial(promql.alert_firing, prometheus, name)) for name in alerts),
     ]
 
 
-def require_clear(conditions: Iterable[Condition]) -> None:
+def require_clear(conditions: Iterable[StopCondition]) -> None:
     """Evaluate `conditions` once, before the fault.
 
     Raises:

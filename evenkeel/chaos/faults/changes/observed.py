@@ -9,7 +9,7 @@ from evenkeel.chaos.context.application import Application, api_path
 from evenkeel.chaos.context.experiment_context import ExperimentContext, is_rolling_out
 from evenkeel.chaos.faults.changes.edit import Manifest
 from evenkeel.chaos.faults.fault import BlockEnd, Evidence, Fault, Timing, UnprovenError
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
@@ -122,14 +122,16 @@ class ObservedChange(Fault):
         has_begun = self._follower is not None and self._follower.history.pods_changed > self._began
         return has_begun and not self._unfinished(observation.context, self._began)
 
-    def _steps(self, observation: Observation) -> list[Step]:
+    def _steps(self, observation: Observation) -> list[RecoveryStep]:
         if self._follower is None:
             return []
         with self._follower.lock:
             history = self._follower.history
-            steps = [Step("acted", at, "changed", text) for at, text in history.news if at > self._began]
+            steps = [RecoveryStep("acted", at, "changed", text) for at, text in history.news if at > self._began]
             if history.pods_changed > self._began and not history.unsettled():
-                steps.append(Step("recovered", history.pods_changed, "settled", "no pod is starting or terminating"))
+                steps.append(
+                    RecoveryStep("recovered", history.pods_changed, "settled", "no pod is starting or terminating")
+                )
         return steps
 
 

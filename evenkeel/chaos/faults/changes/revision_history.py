@@ -12,7 +12,7 @@ from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOY
 from evenkeel.chaos.faults.changes import stale_pods
 from evenkeel.chaos.faults.pods import controller_revisions, replica_sets
 from evenkeel.chaos.faults.pods.revisions import kept_pods
-from evenkeel.chaos.faults.pods.rollback_progress import Replacement
+from evenkeel.chaos.faults.pods.rollback_progress import RollbackProgress
 from evenkeel.chaos.safety.blast_radius import read_pods
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.merging import value_at
@@ -66,7 +66,7 @@ def remove(
     if app.kind == DEPLOYMENT:
         replica_sets.remove(rest, app, lambda: msgspec.convert(find(), list[ReplicaSet]))
         return
-    replacement = Replacement()
+    replacement = RollbackProgress()
     for _ in replacement.attempts(POLL_S):
         workload = rest.get(path, Manifest)
         if (value_at(workload, ("status", "observedGeneration")) or 0) < workload["metadata"]["generation"]:

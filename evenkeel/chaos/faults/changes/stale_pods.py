@@ -137,7 +137,7 @@ def _replace_in(
 
     Return an empty string on success, and otherwise a message that says what the user still has to do.
     """
-    progress = rollback_progress.Replacement()
+    progress = rollback_progress.RollbackProgress()
     complete_since = math.inf
     stale: list[Pod] = []
     obstacle = ""

@@ -14,7 +14,7 @@ from evenkeel.chaos.faults import elections, node_failures, pod_dns
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import SingleLeader
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -41,12 +41,14 @@ def dns_poller(context: ExperimentContext) -> Poller:
     return Poller(DNS_POLLER_NAME, poll)
 
 
-def dns_steps(observation: Observation) -> list[Step]:
+def dns_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the required step in which a pod can resolve a name again."""
     resolved = observation.first_time(DNS_POLLER_NAME, lambda state: state == DNS_RESOLVED)
     text = "a pod resolves a name and reaches its ClusterIP"
     return [
-        Step("recovered", resolved, "name-resolved", text, poller=DNS_POLLER_NAME, objective="names", transient=True)
+        RecoveryStep(
+            "recovered", resolved, "name-resolved", text, poller=DNS_POLLER_NAME, objective="names", transient=True
+        )
     ]
 
 

@@ -43,7 +43,7 @@ MemberT = TypeVar("MemberT")
 T = TypeVar("T")
 
 
-class Header(msgspec.Struct, frozen=True):
+class ResponseHeader(msgspec.Struct, frozen=True):
     """The header of an etcd response."""
 
     cluster_id: int
@@ -51,10 +51,10 @@ class Header(msgspec.Struct, frozen=True):
     revision: int = 0
 
 
-class Status(msgspec.Struct, frozen=True):
+class MemberStatus(msgspec.Struct, frozen=True):
     """The output of `etcdctl endpoint status` for one member."""
 
-    header: Header
+    header: ResponseHeader
     leader: int = 0  # the leader's member id; 0 if the member knows no leader
     term: int = msgspec.field(default=0, name="raftTerm")
     database_bytes: int = msgspec.field(default=0, name="dbSize")
@@ -62,7 +62,7 @@ class Status(msgspec.Struct, frozen=True):
 
 
 class _Endpoint(msgspec.Struct):
-    status: Status = msgspec.field(name="Status")
+    status: MemberStatus = msgspec.field(name="Status")
 
 
 class _Members(msgspec.Struct):
@@ -120,7 +120,7 @@ def read_leadership(etcdctl: Etcdctl) -> Leadership:
     return Leadership(names.get(status.leader, ABSENT_EVIDENCE), status.term)
 
 
-def read_status(etcdctl: Etcdctl) -> Status:
+def read_status(etcdctl: Etcdctl) -> MemberStatus:
     """Return the status of one member."""
     return _convert(etcdctl("endpoint", "status"), list[_Endpoint])[0].status
 

@@ -9,18 +9,18 @@ from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.fault_checks import SingleLeader
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.kube.clusters.cluster import Capability
 
 
-def election_steps(observation: Observation) -> list[Step]:
+def election_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the step in which etcd elects a leader. It is required if the victim was the leader."""
     poller = members.LEADER_POLLER_NAME if observation.victim.leader_of else ""
     elected = members.election_time(observation)
-    return [Step("acted", elected, "takeover", "etcd has elected a leader", subject="etcd", poller=poller)]
+    return [RecoveryStep("acted", elected, "takeover", "etcd has elected a leader", subject="etcd", poller=poller)]
 
 
 class EtcdMemberKill(Fault):

@@ -16,7 +16,13 @@ from evenkeel.audit.system.etcd import Member
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, ETCDCTL_COMMAND, EtcdUnavailableError, Leadership, Status
+from evenkeel.chaos.faults.etcd.etcd import (
+    ABSENT_EVIDENCE,
+    ETCDCTL_COMMAND,
+    EtcdUnavailableError,
+    Leadership,
+    MemberStatus,
+)
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import Poller
@@ -100,7 +106,7 @@ def etcdctl(cluster: Cluster, node: str, *command: str, timeout_s: float = COMMA
     return result.stdout
 
 
-def member_status(cluster: Cluster, node: str) -> Status:
+def member_status(cluster: Cluster, node: str) -> MemberStatus:
     """Return the status of a node's member, which responds even without a quorum.
 
     Raises:

@@ -53,7 +53,7 @@ class Pending(msgspec.Struct, kw_only=True):
     module_path: list[str]
 
 
-class Job(NamedTuple):
+class ToolkitJob(NamedTuple):
     """What the process runs, and on which cluster. Without a `document`, it runs only the pending rollbacks."""
 
     kubeconfig: Path
@@ -141,7 +141,7 @@ class _ExperimentTracker(_Tracker):
     nor run.
     """
 
-    def __init__(self, job: Job, changes: Sequence[Activity], parent: Connection) -> None:
+    def __init__(self, job: ToolkitJob, changes: Sequence[Activity], parent: Connection) -> None:
         super().__init__(job.pending, job.pending_path)
         # No event announces the activities of these sections, so their rollbacks are due from the start.
         self._due = any(change.section in ("configuration", "controls") for change in changes)
@@ -298,7 +298,7 @@ def _list_pods_with_volumes() -> None:
     CoreV1Api.list_pod_for_all_namespaces = list_pods
 
 
-def _run_experiment(job: Job, document: Document, parent: Connection) -> list[str]:
+def _run_experiment(job: ToolkitJob, document: Document, parent: Connection) -> list[str]:
     changes = [activity for activity in activities(document) if not activity.read_only]
     tracker = _ExperimentTracker(job, changes, parent)
     tracker.follow_parent()
@@ -307,7 +307,7 @@ def _run_experiment(job: Job, document: Document, parent: Connection) -> list[st
     return _execute(document, job, tracker, validate=True)
 
 
-def _run_rollbacks(job: Job) -> list[str]:
+def _run_rollbacks(job: ToolkitJob) -> list[str]:
     pending = job.pending
     secrets = bounded_yaml.load_file(Path(pending.secrets_file))["secrets"] if pending.secrets_file else {}
     document = {"title": "rollbacks", "configuration": pending.configuration, "secrets": secrets}
@@ -316,10 +316,10 @@ def _run_rollbacks(job: Job) -> list[str]:
 
 
 def main(descriptor: int) -> None:
-    """Run the `Job` that arrives on the connection with this file descriptor, and answer with `Report`s."""
+    """Run the `ToolkitJob` that arrives on the connection with this file descriptor, and answer with `Report`s."""
     os.set_inheritable(descriptor, False)
     parent = Connection(descriptor)
-    job: Job = parent.recv()
+    job: ToolkitJob = parent.recv()
     os.environ.pop(MARKER_VARIABLE, None)  # this process stays marked, by the environment that it was started with
     os.environ["PATH"] = job.pending.program_path
     sys.path[:0] = job.pending.module_path

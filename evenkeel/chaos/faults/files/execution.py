@@ -18,7 +18,7 @@ import msgspec
 
 from evenkeel.chaos.faults.files import child
 from evenkeel.chaos.faults.files.activities import Document, dereference
-from evenkeel.chaos.faults.files.child import ABORT, MARKER_VARIABLE, RESUME, Job, Pending, Report
+from evenkeel.chaos.faults.files.child import ABORT, MARKER_VARIABLE, RESUME, Pending, Report, ToolkitJob
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.process import kill_marked, terminate_group
 from evenkeel.chaos.safety.rollback import RollbackError
@@ -33,9 +33,9 @@ Checkpoint = Callable[[], None]
 
 
 class _Child:
-    """The parent's handle on a child process that runs one `Job`."""
+    """The parent's handle on a child process that runs one `ToolkitJob`."""
 
-    def __init__(self, job: Job) -> None:
+    def __init__(self, job: ToolkitJob) -> None:
         self._connection, theirs = Pipe()
         with theirs:
             self._process = subprocess.Popen(
@@ -50,7 +50,7 @@ class _Child:
             )
         self.send(job)
 
-    def send(self, message: Job | str) -> None:
+    def send(self, message: ToolkitJob | str) -> None:
         with suppress(OSError):  # it has ended, which its report shows
             self._connection.send(message)
 
@@ -105,7 +105,7 @@ def start(
         program_path=os.environ.get("PATH", os.defpath),
         module_path=list(map(str, sys.path)),
     )
-    _children[pending_path] = _Child(Job(cluster.kubeconfig, cluster.context, pending, pending_path, document))
+    _children[pending_path] = _Child(ToolkitJob(cluster.kubeconfig, cluster.context, pending, pending_path, document))
     try:
         report = _children[pending_path].next_report(checkpoint)
         if report.ended:
@@ -131,7 +131,7 @@ def finish_rollbacks(cluster: ClusterAccess, pending_path: Path) -> None:
     if pending_path.exists():
         refuse_foreign(pending_path, pending_path.lstat())
         pending = msgspec.json.decode(pending_path.read_bytes(), type=Pending)
-        report = _Child(Job(cluster.kubeconfig, cluster.context, pending, pending_path)).close()
+        report = _Child(ToolkitJob(cluster.kubeconfig, cluster.context, pending, pending_path)).close()
         if pending_path.exists():
             raise RollbackError("; ".join(report.failures))
     if not ended:

@@ -6,7 +6,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import SingleLeader
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -37,13 +37,13 @@ def vip_poller(context: ExperimentContext) -> Poller:
     )
 
 
-def failover_steps(observation: Observation) -> list[Step]:
+def failover_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the required step in which the virtual IP has moved from the victim to another load balancer."""
     changes = observation.changes_to(VIP_OBSERVATION_KEY)
     failover = next((change for change in changes if change.new and observation.victim.name not in change.new), None)
     text = f"{failover.new[-1] if failover else 'another balancer'} holds the virtual IP"
     return [
-        Step(
+        RecoveryStep(
             "acted", failover.at if failover else None, "takeover", text, subject="balancer", poller=VIP_OBSERVATION_KEY
         )
     ]

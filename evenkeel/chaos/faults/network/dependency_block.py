@@ -15,13 +15,13 @@ from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.kube.clusters.nodes import pod_filter
 
 RESET_TARGET = "reset"
-REFUSAL_S = 1.0
+RESET_REFUSAL_S = 1.0
 
 
 def _reset(context: ExperimentContext, victim: Victim) -> Check:
-    """Reset the callers' connections to their dependencies, and refuse new connections for at least `REFUSAL_S`."""
+    """Reset the callers' connections to their dependencies, and refuse new ones for at least `RESET_REFUSAL_S`."""
     edge_filters.reset_connections(context, victim)
-    time.sleep(REFUSAL_S)
+    time.sleep(RESET_REFUSAL_S)
     return checked("connections-reset", True, f"the connections of {victim} were reset")
 
 

@@ -18,7 +18,7 @@ from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import OfProbes
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.node_files import shell
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
@@ -65,7 +65,7 @@ def responding_pods_poller(context: ExperimentContext) -> Poller:
     )
 
 
-def readmission_steps(observation: Observation) -> list[Step]:
+def readmission_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the step in which the victim gets traffic again.
 
     It is required only if responses name their pod, as those of agnhost's netexec do at /hostname.
@@ -80,7 +80,7 @@ def readmission_steps(observation: Observation) -> list[Step]:
     identifiable = any(pod in names for at, names in polls if at <= observation.injected)
     readmitted = next((at for at, names in polls if at > failure_end and pod in names), None)
     return [
-        Step(
+        RecoveryStep(
             "recovered",
             readmitted,
             "endpoint-taken-back",

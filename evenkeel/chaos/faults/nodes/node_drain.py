@@ -14,7 +14,7 @@ from evenkeel.chaos.faults import node_failures, replacements
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evict_once, evictable, uncordon
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
@@ -76,7 +76,7 @@ def blocked_drain_poller(context: ExperimentContext) -> Poller | None:
     return Poller(POLLER_NAME, lambda: {f"evictable/{node}": len(evictable(context.rest, node))}, 0.5)
 
 
-def node_emptied_steps(observation: Observation) -> list[Step]:
+def node_emptied_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the step in which the last pod leaves the node.
 
     The step is required only for a blocked drain. In a normal drain, `inject` has already waited for an empty node.
@@ -84,9 +84,9 @@ def node_emptied_steps(observation: Observation) -> list[Step]:
     node = observation.victim.node
     if observation.victim.target == BLOCKED_TARGET:
         at = observation.first_time(f"evictable/{node}", lambda count: count == 0)
-        return [Step("acted", at, "node-emptied", f"the last pod left {node}", poller=POLLER_NAME, timed=False)]
+        return [RecoveryStep("acted", at, "node-emptied", f"the last pod left {node}", poller=POLLER_NAME, timed=False)]
     emptied = replacements.event_times(observation).get(replacements.ALL_PODS_DELETED_EVENT)
-    return [Step("acted", emptied, "node-emptied", f"the last pod of the application left {node}")]
+    return [RecoveryStep("acted", emptied, "node-emptied", f"the last pod of the application left {node}")]
 
 
 def is_cordoned(context: ExperimentContext, victim: Victim) -> bool:

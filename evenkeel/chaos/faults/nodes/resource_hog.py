@@ -20,7 +20,7 @@ from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.nodes import inodes, neighbours
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -54,7 +54,7 @@ def provide_images(context: ExperimentContext, victim: Victim) -> None:
     context.cluster.load_images([helper_pods.RESOURCE_CONSUMER_IMAGE, helper_pods.AGNHOST_IMAGE])
 
 
-def hog_steps(observation: Observation) -> list[Step]:
+def hog_steps(observation: Observation) -> list[RecoveryStep]:
     """Return a step for each state of the hog, for its termination, and for each disruption of a neighbour.
 
     The termination is required only for a memory or disk hog.
@@ -66,12 +66,12 @@ def hog_steps(observation: Observation) -> list[Step]:
     poller = helper_pods.role_poller_name(HOG_POD_ROLE) if victim.target in (MEMORY_TARGET, DISK_TARGET) else ""
     return [
         *(
-            Step("detected", at, "hog-seen", f"{victim.tag}: {state}")
+            RecoveryStep("detected", at, "hog-seen", f"{victim.tag}: {state}")
             for at, state in states
             if not state.startswith(TERMINATED_STATES)
         ),
-        Step("acted", terminated, "hog-ended", text, poller=poller, timed=False),
-        *(Step("acted", at, "neighbour-harmed", event) for at, event in neighbours.disruptions(observation)),
+        RecoveryStep("acted", terminated, "hog-ended", text, poller=poller, timed=False),
+        *(RecoveryStep("acted", at, "neighbour-harmed", event) for at, event in neighbours.disruptions(observation)),
     ]
 
 

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from http import HTTPStatus
 
 from evenkeel.chaos.context.application import STATEFUL_SET, Application, exists, workload
-from evenkeel.chaos.faults.pods.rollback_progress import Replacement
+from evenkeel.chaos.faults.pods.rollback_progress import RollbackProgress
 from evenkeel.chaos.safety import overlap
 from evenkeel.kube.objects.base import Model, Object, default_instance
 from evenkeel.kube.objects.pod import Pod
@@ -81,7 +81,7 @@ def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod],
 
     Source: Kubernetes documentation, "StatefulSets", section "Forced rollback".
     """
-    replacement = Replacement()
+    replacement = RollbackProgress()
     for _ in replacement.attempts(every_s=0.5):
         if not exists(rest, app):
             return

@@ -14,7 +14,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import endpoints
 from evenkeel.chaos.faults.requirements import Requirements
@@ -41,7 +41,7 @@ def require_no_leftovers(context: ExperimentContext, victim: Victim) -> list[Ref
     return [refusal] if endpoints.service_pods(context) else []
 
 
-def endpoint_steps(observation: Observation) -> list[Step]:
+def endpoint_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the required steps in which the Service loses an endpoint, and has all of them again."""
     counts = [(at, len(poll.ready_endpoints)) for at, poll in endpoints.polls(observation) if at > observation.injected]
     removed = next((at for at, count in counts if count < endpoints.REPLICAS), None)
@@ -51,7 +51,7 @@ def endpoint_steps(observation: Observation) -> list[Step]:
         restored = next((at for at, count in counts if at > removed and count == endpoints.REPLICAS), None)
         restorable_at = removed + (UNREADY_DURATION_S if observation.victim.target == UNREADY_TARGET else 0.0)
     return [
-        Step(
+        RecoveryStep(
             "detected",
             removed,
             "endpoint-removed",
@@ -60,7 +60,7 @@ def endpoint_steps(observation: Observation) -> list[Step]:
             objective="left",
             transient=True,
         ),
-        Step(
+        RecoveryStep(
             "recovered",
             restored,
             "endpoints-complete",

@@ -18,7 +18,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import During
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
 from evenkeel.chaos.faults.pods import autoscaled
@@ -65,13 +65,13 @@ def metrics_server_footprints(context: ExperimentContext, victim: Victim) -> lis
     return [Footprint(uids=_metrics_pod_uids(context, victim.namespace), namespace=victim.namespace)]
 
 
-def autoscaler_steps(observation: Observation) -> list[Step]:
+def autoscaler_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the required step in which the autoscaler reports that it is inactive; none for Prometheus."""
     if observation.victim.target == PROMETHEUS_TARGET:
         return []
     at, condition = autoscaled.first_inactive(observation)
     text = f"the autoscaler reports that it can't scale{f' ({condition})' if condition else ''}"
-    return [Step("detected", at, "autoscaler-inactive", text, poller=autoscaled.POLLER_NAME, timed=False)]
+    return [RecoveryStep("detected", at, "autoscaler-inactive", text, poller=autoscaled.POLLER_NAME, timed=False)]
 
 
 def check_no_side_effects(observation: Observation) -> list[Check]:

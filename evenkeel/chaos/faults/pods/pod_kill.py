@@ -9,7 +9,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext, targete
 from evenkeel.chaos.faults import pod_deletion, replacements
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
@@ -37,7 +37,7 @@ def other_pods_poller(context: ExperimentContext) -> Poller | None:
     )
 
 
-def replacement_steps(observation: Observation) -> list[Step]:
+def replacement_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the steps in which each targeted application replaces its pod."""
     contexts = targeted(observation.context)
     return [

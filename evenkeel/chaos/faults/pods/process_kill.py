@@ -11,7 +11,7 @@ from evenkeel.chaos.context.aim import NamedPod, NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults import restarts
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps, Until
 from evenkeel.chaos.faults.pods import app_pods, unresponsive
 from evenkeel.chaos.faults.pods.container_kill import default_container
@@ -81,7 +81,7 @@ def _state(context: ExperimentContext, container: HitContainer) -> str:
     return f"{container.receiver}: {container.state(context, Signal.KILL)}" if container.receiver else "none"
 
 
-def _steps(observation: Observation) -> list[Step]:
+def _steps(observation: Observation) -> list[RecoveryStep]:
     """Return the pods' restart steps, all of them optional and without a time limit.
 
     A container need not restart when a child process dies. If it does, the kubelet's back-off may delay the restart.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from evenkeel.chaos.context.application import DEPLOYMENT, Application, api_path
-from evenkeel.chaos.faults.pods.rollback_progress import Replacement
+from evenkeel.chaos.faults.pods.rollback_progress import RollbackProgress
 from evenkeel.chaos.safety.blast_radius import read_pods
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.objects.workload import Deployment, ReplicaSet
@@ -26,7 +26,7 @@ def remove(
         RollbackError: They are not replaced in time.
         RestError: A request failed.
     """
-    replacement = Replacement()
+    replacement = RollbackProgress()
     remaining: Sequence[ReplicaSet] = ()
     for _ in replacement.attempts(POLL_S):
         current = rest.find(api_path(app), Deployment) if app.kind == DEPLOYMENT else None

@@ -15,7 +15,7 @@ from evenkeel.chaos.safety.rollback import RollbackError
 POD_TIMEOUT_S = 300.0  # for the replacement of each pod
 
 
-class Replacement:
+class RollbackProgress:
     """Waits for a controller for as long as it keeps replacing the pods of a test revision."""
 
     def __init__(self) -> None:

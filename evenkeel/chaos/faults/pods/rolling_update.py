@@ -22,7 +22,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext, targete
 from evenkeel.chaos.faults.disruption import Disruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import controller_revisions, revisions
 from evenkeel.chaos.faults.pods.revisions import RolloutState
@@ -45,7 +45,7 @@ ROLLBACK_TARGET = "rollback"
 FIRST_POD_TIMEOUT_S = 60.0
 ROLLBACK_DELAY_S = 3.0  # stands for the time that an operator needs to notice the bad revision
 
-_Found = TypeVar("_Found", Step, Check)
+_Found = TypeVar("_Found", RecoveryStep, Check)
 _TAG_FIELD = ("spec", "template", "metadata", "annotations", revisions.TAG_ANNOTATION)
 _CONTAINERS_FIELD = ("spec", "template", "spec", "containers")
 _REVISION_KEYS = ("deployment.kubernetes.io/revision", "rollout.argoproj.io/revision")
@@ -145,7 +145,7 @@ def _for_each_workload(find: Callable[[Observation], list[_Found]]) -> Callable[
     ]
 
 
-def rollout_steps(observation: Observation) -> list[Step]:
+def rollout_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the steps of the rollout. Its completion is required, but its duration depends on the application."""
     states = revisions.rollout_states(observation)
     target = observation.victim.target
@@ -153,9 +153,9 @@ def rollout_steps(observation: Observation) -> list[Step]:
     ready = next((at for at, state in states if state.new_ready), None) if target == GOOD_REVISION_TARGET else None
     reverted, completed = _completion_times(target, states)
     return [
-        Step("acted", created, "revision-pod-created", "the first pod of the new revision was created"),
-        Step("acted", ready, "revision-pod-ready", "the first pod of the new revision is Ready"),
-        Step(
+        RecoveryStep("acted", created, "revision-pod-created", "the first pod of the new revision was created"),
+        RecoveryStep("acted", ready, "revision-pod-ready", "the first pod of the new revision is Ready"),
+        RecoveryStep(
             "acted" if target == BAD_REVISION_TARGET else "recovered",
             completed,
             f"{target}-revision",

@@ -15,7 +15,7 @@ from evenkeel.chaos.context.application import STATEFUL_SET
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, During
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -50,13 +50,13 @@ def surplus_pod_poller(context: ExperimentContext) -> Poller:
     return Poller(POD_OBSERVATION_KEY, poll, 0.1)
 
 
-def adoption_steps(observation: Observation) -> list[Step]:
+def adoption_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the steps in which the ReplicaSet adopts and deletes the surplus pod. Only the deletion is required."""
     adopted = observation.first_time(POD_OBSERVATION_KEY, lambda state: state == POD_ADOPTED)
     deleted = observation.first_time(POD_OBSERVATION_KEY, lambda state: state == POD_TERMINATING)
     return [
-        Step("detected", adopted, "surplus-adopted", "the surplus pod was adopted"),
-        Step("recovered", deleted, "surplus-gone", "the surplus pod was deleted", poller=POD_OBSERVATION_KEY),
+        RecoveryStep("detected", adopted, "surplus-adopted", "the surplus pod was adopted"),
+        RecoveryStep("recovered", deleted, "surplus-gone", "the surplus pod was deleted", poller=POD_OBSERVATION_KEY),
     ]
 
 

@@ -18,7 +18,7 @@ from evenkeel.chaos.context.labelled_system import LabelledSystem, NoLeaderError
 from evenkeel.chaos.faults import pod_deletion, replacements
 from evenkeel.chaos.faults.fault import Evidence, Timing
 from evenkeel.chaos.faults.fault_checks import Eventually
-from evenkeel.chaos.faults.observation import Observation, Step
+from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Probe, Write
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import Change, Poller, pod_poller
@@ -215,7 +215,7 @@ def leader_evidence(context: ExperimentContext) -> Evidence:
     return {f"leader of {name}": system.leader()}
 
 
-def takeover_steps(observation: Observation) -> list[Step]:
+def takeover_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the required step in which the system has a leader again."""
     change = new_leader(observation)
     system = observation.victim.target
@@ -225,7 +225,9 @@ def takeover_steps(observation: Observation) -> list[Step]:
     if leader == observation.victim.name:
         leader += ", which was recreated,"
     at = change.at if change else None
-    return [Step("acted", at, "takeover", f"{leader} leads {system}", subject=system, poller=LEADER_POLLER_NAME)]
+    return [
+        RecoveryStep("acted", at, "takeover", f"{leader} leads {system}", subject=system, poller=LEADER_POLLER_NAME)
+    ]
 
 
 def new_leader(observation: Observation) -> Change | None:
@@ -257,6 +259,6 @@ def member_selector(observation: Observation) -> str:
     return f"{LABEL}={observation.victim.target}"
 
 
-def member_replacement_steps(observation: Observation, *, required: bool = True) -> list[Step]:
+def member_replacement_steps(observation: Observation, *, required: bool = True) -> list[RecoveryStep]:
     """Return the steps in which the system's failed pods are recreated."""
     return replacements.replacement_steps(observation, member_selector(observation), required=required)

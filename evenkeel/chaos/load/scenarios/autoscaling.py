@@ -15,12 +15,12 @@ from evenkeel.chaos.load import scale_down_window, scaling_confirmation
 from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.recording import END_OF_TIME, Recording
-from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.load.recording import END_OF_TIME, LoadRecording
+from evenkeel.chaos.load.sampler import SampledDeployment
 from evenkeel.chaos.load.scaling_objectives import read_settings, total_s
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, PROBES_VARIANT, LoadScenario
 from evenkeel.chaos.load.surge import FAILED_BELOW_TARGET, SETTLED_S, WARMUP_S, Surge, has_settled
-from evenkeel.chaos.load.traffic import RunningTraffic, Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic, RunningTraffic
 from evenkeel.chaos.result import FAIL, Verdict
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
@@ -72,7 +72,7 @@ class Autoscaling(LoadScenario):
         scaling_confirmation.wait_for_removed_pods(context, subject)
         scaling_confirmation.record(context, subject, peak_start)
 
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         peak_start, _ = recording.span
         peak_end = peak_start + recording.values["hold_s"]
         peak = recording.subject.samples_between(peak_start, peak_end)
@@ -82,7 +82,7 @@ class Autoscaling(LoadScenario):
         _evaluate_scale_down(recording, peak_end, sizes[-1], evaluation)
 
 
-def _surge(context: LoadContext) -> tuple[Workload, float]:
+def _surge(context: LoadContext) -> tuple[SampledDeployment, float]:
     """Drive the user's autoscaler with as much load as it takes. Return its Deployment and the start of the peak."""
     if context.settings.applications[0].kind != "Deployment":
         raise NotApplicableError(ONLY_DEPLOYMENTS)
@@ -91,7 +91,7 @@ def _surge(context: LoadContext) -> tuple[Workload, float]:
     return subject, Surge(context, subject, latency_target_s).run()
 
 
-def _follow_schedule(context: LoadContext) -> tuple[Workload, float]:
+def _follow_schedule(context: LoadContext) -> tuple[SampledDeployment, float]:
     """Send load at fixed rates. Return the Deployment and the start of the peak."""
     subject, locust = _start(context)
     traffic = locust.traffic
@@ -110,7 +110,7 @@ def _follow_schedule(context: LoadContext) -> tuple[Workload, float]:
     return subject, peak_start
 
 
-def _start(context: LoadContext) -> tuple[Workload, RunningTraffic]:
+def _start(context: LoadContext) -> tuple[SampledDeployment, RunningTraffic]:
     """Deploy or find the service, and start its traffic. Return the Deployment and the running Locust."""
     if context.variant == OWN_SERVICE_VARIANT:
         subject, traffic = _watch_own_service(context), _traffic_to(context.settings.app_url)
@@ -122,7 +122,7 @@ def _start(context: LoadContext) -> tuple[Workload, RunningTraffic]:
     return subject, context.start_traffic(subject.deployment, traffic)
 
 
-def _deploy_service(context: LoadContext) -> tuple[Workload, Traffic]:
+def _deploy_service(context: LoadContext) -> tuple[SampledDeployment, LoadTraffic]:
     """Deploy a service with an autoscaler, and return it with traffic that lasts as long as its objectives need."""
     deployment, service = context.manifest()
     container = deployment["spec"]["template"]["spec"]["containers"][0]
@@ -138,7 +138,7 @@ def _deploy_service(context: LoadContext) -> tuple[Workload, Traffic]:
     scaler["spec"]["maxReplicas"] = MAX_REPLICAS
     context.apply(scaler)
     scaling = context.scaling = read_settings(context.rest, subject)
-    traffic = Traffic(
+    traffic = LoadTraffic(
         user="cpu",
         shape="step",
         host=context.node_port_url(),
@@ -155,7 +155,7 @@ def _deploy_service(context: LoadContext) -> tuple[Workload, Traffic]:
     return subject, traffic
 
 
-def _wait_until_idle(context: LoadContext, subject: Workload, target_cores: float) -> None:
+def _wait_until_idle(context: LoadContext, subject: SampledDeployment, target_cores: float) -> None:
     """Wait until the metrics no longer show the pods' start, which the autoscaler would take for load."""
     samples = context.samplers[subject.deployment].samples
 
@@ -166,7 +166,7 @@ def _wait_until_idle(context: LoadContext, subject: Workload, target_cores: floa
         context.wait(f"{subject} is idle", is_idle, IDLE_TIMEOUT_S, every_s=0.5)
 
 
-def _evaluate_scale_up(recording: Recording, peak_end: float, sizes: list[int], evaluation: Evaluation) -> None:
+def _evaluate_scale_up(recording: LoadRecording, peak_end: float, sizes: list[int], evaluation: Evaluation) -> None:
     """Add the figures of scaling up, between the start and the end of the peak load."""
     track = recording.subject
     scaling = recording.scaling
@@ -198,7 +198,7 @@ def _evaluate_scale_up(recording: Recording, peak_end: float, sizes: list[int], 
     scaling_confirmation.evaluate(recording, evaluation, "up")
 
 
-def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, evaluation: Evaluation) -> None:
+def _evaluate_scale_down(recording: LoadRecording, peak_end: float, peak_size: int, evaluation: Evaluation) -> None:
     """Add the figures of scaling down from `peak_size` replicas, after the end of the peak load."""
     track = recording.subject
     peak_start, ended = recording.span
@@ -236,7 +236,7 @@ def _evaluate_scale_down(recording: Recording, peak_end: float, peak_size: int, 
 
 
 def _waive_accepted_errors(
-    recording: Recording, evaluation: Evaluation, start: float, end: float = END_OF_TIME
+    recording: LoadRecording, evaluation: Evaluation, start: float, end: float = END_OF_TIME
 ) -> None:
     """Waive the figure that was added last if weaknesses that the policy accepts explain all its failed requests.
 
@@ -263,7 +263,7 @@ def _waive_accepted_errors(
         evaluation.figures[-1] = replace(errors, budget=None, verdict=Verdict.WAIVED, why=reason)
 
 
-def _watch_own_service(context: LoadContext) -> Workload:
+def _watch_own_service(context: LoadContext) -> SampledDeployment:
     """Start sampling the user's own service and its HorizontalPodAutoscaler, and return it.
 
     Raises:
@@ -279,7 +279,7 @@ def _watch_own_service(context: LoadContext) -> Workload:
     else:
         raise LoadTestError(f"no HorizontalPodAutoscaler in {app.namespace} scales {app.name}: create one first")
     context.values["least"] = scaler.min_replicas
-    subject = Workload(namespace=app.namespace, deployment=app.name, scaler=scaler.name)
+    subject = SampledDeployment(namespace=app.namespace, deployment=app.name, scaler=scaler.name)
     context.scaling = read_settings(context.rest, subject)
     deployment = context.rest.get(subject.deployment_path, Deployment)
     for cause in (WeaknessKind.READY_TOO_EARLY, WeaknessKind.CUT_AT_SHUTDOWN):
@@ -290,10 +290,10 @@ def _watch_own_service(context: LoadContext) -> Workload:
     return subject
 
 
-def _traffic_to(address: str) -> Traffic:
+def _traffic_to(address: str) -> LoadTraffic:
     """Return the traffic with a fixed schedule for the user's own service at the URL `address`."""
     url = urlsplit(address)
-    return Traffic(
+    return LoadTraffic(
         shape="step",
         host=f"{url.scheme}://{url.netloc}",
         peak=OWN_SERVICE_PEAK_RATE,

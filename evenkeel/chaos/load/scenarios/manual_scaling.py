@@ -8,9 +8,9 @@ from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.generator import fitted_rates
 from evenkeel.chaos.load.manifests import remove_rollout_safeguards
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.scenario import LoadScenario
-from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic
 
 INITIAL_REPLICAS = 2
 SCALED_REPLICAS = 5
@@ -35,7 +35,7 @@ class ManualScaling(LoadScenario):
             remove_rollout_safeguards(deployment, service)
         subject = context.deploy(deployment, service)
         [rate] = fitted_rates(REQUESTS_PER_S)
-        context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=rate, hold=90))
+        context.start_traffic(subject.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=90))
         time.sleep(4)
         context.mark("load", f"{rate} requests a second")
         for size in (SCALED_REPLICAS, INITIAL_REPLICAS):
@@ -45,7 +45,7 @@ class ManualScaling(LoadScenario):
             time.sleep(3)
         context.mark("ended", "the load ends")
 
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         track = recording.subject
         start, end = recording.span
         evaluation.add_errors("errors", track, start)

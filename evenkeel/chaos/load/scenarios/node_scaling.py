@@ -7,7 +7,7 @@ from typing import Any
 from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.scenario import LoadScenario
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Node
@@ -55,7 +55,7 @@ class NodeScaling(LoadScenario):
             context.mark("ended", f"timed out after {READY_TIMEOUT_S:.0f} s")
         context.values["nodes-after"] = len(_workers(context.rest))
 
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         added = recording.values["nodes-after"] - recording.values["nodes-before"]
         evaluation.add_figure("nodes-added", f"{added:.0f} node(s) more than before", added, 1, at_least=True)
         start = recording.span[0]

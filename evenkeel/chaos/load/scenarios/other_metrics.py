@@ -10,10 +10,10 @@ from evenkeel.chaos.load import keda, metrics_adapter
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.load_block import LoadTestError
-from evenkeel.chaos.load.recording import Recording
-from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.load.recording import LoadRecording
+from evenkeel.chaos.load.sampler import SampledDeployment
 from evenkeel.chaos.load.scenario import LoadScenario
-from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic
 
 MEMORY_LOAD_MB = 250
 MEMORY_LOAD_DURATION_S = 35
@@ -58,7 +58,7 @@ class NonCpuAutoscaling(LoadScenario):
             context.wait_until_serving()
             hold = PEAK_DURATION_S / 2 if context.variant == "unserved" else PEAK_DURATION_S
             locust = context.start_traffic(
-                service.deployment, Traffic(host=context.node_port_url(), peak=REQUESTS_PER_S, hold=hold)
+                service.deployment, LoadTraffic(host=context.node_port_url(), peak=REQUESTS_PER_S, hold=hold)
             )
             context.mark("load", f"{REQUESTS_PER_S:g} requests a second, target {TARGET_RATE_PER_POD:g} per pod")
             locust.wait()
@@ -71,7 +71,7 @@ class NonCpuAutoscaling(LoadScenario):
             context.cluster.set_scrape_targets(context.namespace, [])
         context.mark("recovered", "one pod again")
 
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         track = recording.subject
         start, end = recording.span
         max_ready = max((sample.ready for sample in track.samples_between(start)), default=None)
@@ -86,7 +86,7 @@ class NonCpuAutoscaling(LoadScenario):
             evaluation.add_errors("errors", track)
 
 
-def _watch_until_ready(context: LoadContext, service: str) -> Workload:
+def _watch_until_ready(context: LoadContext, service: str) -> SampledDeployment:
     """Start sampling the service, and wait until it has one Ready pod."""
     workload = context.workload(service, scaler=service)
     context.watch(workload)

@@ -13,10 +13,10 @@ from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.generator import affordable_rate
 from evenkeel.chaos.load.manifests import TEMPLATE_VARIABLES
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.scenario import LoadScenario
 from evenkeel.chaos.load.seconds import TrafficStats, quantile
-from evenkeel.chaos.load.traffic import MAX_DURATION_S, Traffic
+from evenkeel.chaos.load.traffic import MAX_DURATION_S, LoadTraffic
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import resource_path
@@ -58,7 +58,7 @@ class Overload(LoadScenario):
         context.wait_ready(service, REPLICAS)
         context.wait_until_serving(within_s=30, path="/core")
         # The other requests last until they are stopped, so that no Locust starts or ends during the flood.
-        steady = Traffic(host=context.node_port_url(), peak=CORE_RATE, hold=MAX_DURATION_S)
+        steady = LoadTraffic(host=context.node_port_url(), peak=CORE_RATE, hold=MAX_DURATION_S)
         core = context.start_traffic(SERVICE, replace(steady, parameters={"path": "/core /core /list"}))
         time.sleep(BASELINE_DURATION_S)
         rate = flood_rate(REPLICAS * float(quantity(limits["cpu"])), usable_cpus(), core.seconds()[1:])
@@ -73,7 +73,7 @@ class Overload(LoadScenario):
         pods = context.rest.items(resource_path("pods", context.namespace), Pod, {"labelSelector": f"app={SERVICE}"})
         context.values["restarts"] = sum(pod.restarts for pod in pods)
 
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         track = recording.subject
         start, end = recording.span
         bulk = recording.track(BULK_TRAFFIC_NAME).stats_between()

@@ -9,9 +9,9 @@ from evenkeel.base.confidentiality import private_files
 from evenkeel.chaos.load import operations
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.scenario import LoadScenario
-from evenkeel.chaos.load.traffic import MAX_DURATION_S, Traffic
+from evenkeel.chaos.load.traffic import MAX_DURATION_S, LoadTraffic
 from evenkeel.kube.rest import resource_path
 
 ORDERS_SERVICE = "orders"
@@ -45,7 +45,7 @@ class Retries(LoadScenario):
         ledger = context.record_directory / LEDGER_FILE
         locust = context.start_traffic(
             ORDERS_SERVICE,
-            Traffic(
+            LoadTraffic(
                 user="orders",
                 host=context.node_port_url(),
                 peak=ORDERS_PER_S,
@@ -75,7 +75,7 @@ class Retries(LoadScenario):
         orders = operations.read(ledger)
         context.values |= operations.count_outcomes(orders, [order["data"]["key"] for order in stored_orders["items"]])
 
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         values = recording.values
         longest, acknowledged, retried = (values[key] for key in ("longest", "acknowledged", "retried"))
         # The test is only conclusive with at least one acknowledgement and one retry. A duplicate proves a retry,

@@ -9,10 +9,10 @@ from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.generator import fitted_rates
 from evenkeel.chaos.load.manifests import remove_rollout_safeguards
-from evenkeel.chaos.load.recording import END_OF_TIME, Recording, ServiceRecording
-from evenkeel.chaos.load.sampler import Workload
+from evenkeel.chaos.load.recording import END_OF_TIME, LoadRecording, ServiceRecording
+from evenkeel.chaos.load.sampler import SampledDeployment
 from evenkeel.chaos.load.scenario import LoadScenario
-from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic
 
 REPLICAS = 3
 MAX_SURGE = 1
@@ -45,7 +45,7 @@ class RollingUpdate(LoadScenario):
             deployment["spec"]["strategy"] = {"rollingUpdate": {"maxUnavailable": "100%", "maxSurge": 0}}
         subject = context.deploy(deployment, service, every_s=0.25, rollout=True)
         [rate] = fitted_rates(REQUESTS_PER_S)
-        context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=rate, hold=240))
+        context.start_traffic(subject.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=240))
         time.sleep(3)
         context.mark("load", f"{rate} requests a second")
         _complete_rollout(context, subject, "update", _version_patch("2"))
@@ -63,7 +63,7 @@ class RollingUpdate(LoadScenario):
                 _complete_rollout(context, subject, f"back from {description}", _container_patch(container))
         context.mark("ended", "the load ends")
 
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         track = recording.subject
         start, end = recording.span
         actions = [mark for mark in recording.marks if mark.kind == "acted"]
@@ -83,12 +83,14 @@ class RollingUpdate(LoadScenario):
         )
 
 
-def _start_rollout(context: LoadContext, subject: Workload, description: str, patch: dict[str, Any]) -> None:
+def _start_rollout(context: LoadContext, subject: SampledDeployment, description: str, patch: dict[str, Any]) -> None:
     context.mark("acted", description)
     context.patch(subject, patch)
 
 
-def _complete_rollout(context: LoadContext, subject: Workload, description: str, patch: dict[str, Any]) -> None:
+def _complete_rollout(
+    context: LoadContext, subject: SampledDeployment, description: str, patch: dict[str, Any]
+) -> None:
     _start_rollout(context, subject, description, patch)
     context.wait_ready(subject, REPLICAS)
     context.mark("ready", f"{description}: complete")

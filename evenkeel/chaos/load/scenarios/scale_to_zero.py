@@ -5,9 +5,9 @@ from __future__ import annotations
 from evenkeel.chaos.load import keda
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.scenario import LoadScenario
-from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic
 
 SERVICE = "sleeper"
 REQUESTS_PER_S = 4.0
@@ -35,7 +35,7 @@ class ScaleToZero(LoadScenario):
         context.watch(service, 0.25)
         context.wait_ready(service, 0)
         context.mark("ready", "0 pods: no requests")
-        traffic = Traffic(
+        traffic = LoadTraffic(
             host=context.node_port_url(),
             peak=REQUESTS_PER_S,
             per_user=1,
@@ -48,7 +48,7 @@ class ScaleToZero(LoadScenario):
         context.cluster.set_scrape_targets(context.namespace, [])
         context.mark("recovered", "0 pods again")
 
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         track = recording.subject
         idle_at, ended, idle_again_at = (recording.mark_time(kind) or 0.0 for kind in ("ready", "ended", "recovered"))
         began = next((float(second.t) for second in track.seconds if second.planned_requests), idle_at)

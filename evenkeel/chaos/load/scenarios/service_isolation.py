@@ -8,9 +8,9 @@ from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.generator import fitted_rates
 from evenkeel.chaos.load.manifests import NODE_PORTS
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.scenario import LoadScenario
-from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic
 
 NEIGHBOUR_SERVICE = "neighbour"
 REPLICAS = 2
@@ -35,8 +35,10 @@ class ServiceIsolation(LoadScenario):
         subject = context.deploy(*context.manifest())
         neighbour = context.deploy(*context.manifest(name=NEIGHBOUR_SERVICE, node_port=NODE_PORTS[1]), port_index=1)
         rate, neighbour_rate = fitted_rates(REQUESTS_PER_S, NEIGHBOUR_RATE)
-        context.start_traffic(subject.deployment, Traffic(host=context.node_port_url(), peak=rate, hold=180))
-        context.start_traffic(NEIGHBOUR_SERVICE, Traffic(host=context.node_port_url(1), peak=neighbour_rate, hold=180))
+        context.start_traffic(subject.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=180))
+        context.start_traffic(
+            NEIGHBOUR_SERVICE, LoadTraffic(host=context.node_port_url(1), peak=neighbour_rate, hold=180)
+        )
         time.sleep(4)
         context.mark("load", f"{rate} requests a second at the service, {neighbour_rate} at its neighbour")
         context.scale(subject, SCALED_REPLICAS)
@@ -53,7 +55,7 @@ class ServiceIsolation(LoadScenario):
         time.sleep(2)
         context.mark("ended", "the load ends")
 
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         start, end = recording.span
         neighbour = recording.track(NEIGHBOUR_SERVICE)
         samples = neighbour.samples_between(start, end)

@@ -6,9 +6,9 @@ import time
 
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
-from evenkeel.chaos.load.recording import Recording
+from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.scenario import LoadScenario
-from evenkeel.chaos.load.traffic import Traffic
+from evenkeel.chaos.load.traffic import LoadTraffic
 
 INITIAL_REPLICAS = 2
 POD_CPU = "60m"  # each pod's limit, so low that the machine is never the bottleneck
@@ -39,7 +39,7 @@ class ThroughputScaling(LoadScenario):
             quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "tight"}}
             context.apply({**quota, "spec": {"hard": {"pods": str(INITIAL_REPLICAS)}}})
         subject = context.deploy(deployment, service)
-        traffic = Traffic(
+        traffic = LoadTraffic(
             user="cpu",
             host=context.node_port_url(),
             peak=REQUESTS_PER_S,
@@ -58,7 +58,7 @@ class ThroughputScaling(LoadScenario):
         _measure(context, "many", f"{2 * INITIAL_REPLICAS} pods")
         context.mark("ended", "the load ends")
 
-    def evaluate(self, recording: Recording, evaluation: Evaluation) -> None:
+    def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         rate_before = _throughput(recording, "few")
         rate_after = _throughput(recording, "many")
         evaluation.add_figure(
@@ -88,7 +88,7 @@ def _measure(context: LoadContext, size: str, description: str) -> None:
     context.values[f"{size}_to"] = time.monotonic()
 
 
-def _throughput(recording: Recording, size: str) -> float:
+def _throughput(recording: LoadRecording, size: str) -> float:
     """Return the successful requests per second during the whole seconds of a measurement."""
     start = recording.values[f"{size}_from"]
     end = recording.values[f"{size}_to"]

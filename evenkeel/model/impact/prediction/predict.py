@@ -15,7 +15,7 @@ from evenkeel.model.impact.prediction import unknowns
 from evenkeel.model.impact.prediction.blockers import find_blockers, find_drain_flags
 from evenkeel.model.impact.prediction.moves import read_moves
 from evenkeel.model.impact.prediction.services import importance, predict_rows, service_impacts
-from evenkeel.model.impact.prediction.targets import Request, RequestError, disruption_of, find_nodes
+from evenkeel.model.impact.prediction.targets import PredictionRequest, RequestError, disruption_of, find_nodes
 from evenkeel.model.impact.prediction.upgrade import summarize
 from evenkeel.model.simulation.builders.model import build_model
 from evenkeel.model.simulation.model import Cluster, SimulatedPod, pods_on
@@ -32,7 +32,7 @@ NEEDS_REAL_NODES = (
 
 
 def predict(
-    snapshot: Snapshot, profile: Profile, request: Request, accept: Callable[[list[Row]], list[Row]] = list
+    snapshot: Snapshot, profile: Profile, request: PredictionRequest, accept: Callable[[list[Row]], list[Row]] = list
 ) -> Prediction:
     """Return what the requested disruption would do to the cluster of a live or saved snapshot.
 

@@ -30,7 +30,7 @@ class RequestError(ValueError):
 
 
 @dataclass(frozen=True)
-class Request:
+class PredictionRequest:
     """A drain, an upgrade of node pools, or the failure of nodes, zones or all spot nodes.
 
     `names` are those of the nodes, zones or pools. A label `selector` in kubectl's syntax can choose the nodes instead.
@@ -41,7 +41,7 @@ class Request:
     selector: str = ""
 
 
-def find_nodes(request: Request, cluster: Cluster) -> tuple[NodeInfo, ...]:
+def find_nodes(request: PredictionRequest, cluster: Cluster) -> tuple[NodeInfo, ...]:
     """Return the nodes that the request disrupts, in the order of their names.
 
     Raises:
@@ -65,7 +65,7 @@ def find_nodes(request: Request, cluster: Cluster) -> tuple[NodeInfo, ...]:
     raise RequestError("no node has a known label of spot instances; choose the nodes with --node LABEL=VALUE")
 
 
-def disruption_of(request: Request, nodes: tuple[NodeInfo, ...], cluster: Cluster) -> Disruption:
+def disruption_of(request: PredictionRequest, nodes: tuple[NodeInfo, ...], cluster: Cluster) -> Disruption:
     """Return the disruption of the nodes that `find_nodes` has found. Except in an upgrade, it hits all at once."""
     match request.scenario:
         case Scenario.UPGRADE:

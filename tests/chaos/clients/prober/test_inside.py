@@ -19,7 +19,7 @@ from evenkeel.chaos.clients.outages import compute_outage, find_stalls
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from tests.chaos.fake_kubelet import ARCHITECTURE, FakeDns
 
 pytestmark = pytest.mark.integration(waits=True)
@@ -104,7 +104,7 @@ def run(
     return text, [sample for line in inside.parse_log(text, KEY, [target]) for sample in line.samples]
 
 
-def outcomes(samples: list[Sample]) -> set[Outcome]:
+def outcomes(samples: list[Sample]) -> set[ProbeOutcome]:
     """Return the conclusive outcomes. On a busy machine the prober can skip probes."""
     return {sample.outcome for sample in samples if sample.outcome.conclusive}
 
@@ -113,7 +113,7 @@ def test_healthy_service_gives_ordered_ok_samples(
     serve: Callable[[bytes | None], int], names: FakeDns, tmp_path: Path
 ) -> None:
     _, samples = run(http(serve(OK_RESPONSE)), names.resolver(tmp_path))
-    assert outcomes(samples) == {Outcome.OK}
+    assert outcomes(samples) == {ProbeOutcome.OK}
     assert [s.seq for s in samples] == list(range(len(samples)))
     assert all(s.scheduled <= s.start <= s.end for s in samples)
 
@@ -121,17 +121,17 @@ def test_healthy_service_gives_ordered_ok_samples(
 @pytest.mark.parametrize(
     ("response", "expected"),
     [
-        (OK_RESPONSE.replace(b"200", b"503"), Outcome.STATUS),
-        (b"SSH-2.0-OpenSSH_9.7\r\n", Outcome.PROTOCOL),
-        (b"", Outcome.CLOSED),
-        (OK_RESPONSE[:-2], Outcome.CLOSED),
-        (None, Outcome.TIMEOUT),
-        (OK_RESPONSE.replace(b"hello", b"sorry"), Outcome.CONTENT),
+        (OK_RESPONSE.replace(b"200", b"503"), ProbeOutcome.STATUS),
+        (b"SSH-2.0-OpenSSH_9.7\r\n", ProbeOutcome.PROTOCOL),
+        (b"", ProbeOutcome.CLOSED),
+        (OK_RESPONSE[:-2], ProbeOutcome.CLOSED),
+        (None, ProbeOutcome.TIMEOUT),
+        (OK_RESPONSE.replace(b"hello", b"sorry"), ProbeOutcome.CONTENT),
     ],
     ids=["error", "no HTTP", "nothing", "truncated body", "silence", "other text"],
 )
 def test_each_bad_response_has_its_own_outcome(
-    serve: Callable[[bytes | None], int], names: FakeDns, tmp_path: Path, response: bytes | None, expected: Outcome
+    serve: Callable[[bytes | None], int], names: FakeDns, tmp_path: Path, response: bytes | None, expected: ProbeOutcome
 ) -> None:
     _, samples = run(http(serve(response), text="hello"), names.resolver(tmp_path), duration_s=2)
     assert outcomes(samples) == {expected}
@@ -139,32 +139,32 @@ def test_each_bad_response_has_its_own_outcome(
 
 def test_closed_port_is_refused(names: FakeDns, tmp_path: Path) -> None:
     _, samples = run(http(free_port()), names.resolver(tmp_path))
-    assert outcomes(samples) == {Outcome.REFUSED}
+    assert outcomes(samples) == {ProbeOutcome.REFUSED}
 
 
 def test_stale_or_missing_dns_record_is_a_failure(names: FakeDns, tmp_path: Path) -> None:
     dns_target = Target(name="dns", url="dns://kubernetes.default.svc", expect="10.96.0.1")
-    assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {Outcome.OK}
+    assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {ProbeOutcome.OK}
     names.records["kubernetes.default.svc"] = "10.96.0.99"
-    assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {Outcome.CONTENT}
+    assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {ProbeOutcome.CONTENT}
     del names.records["kubernetes.default.svc"]
-    assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {Outcome.NAME}
+    assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {ProbeOutcome.NAME}
 
 
 @pytest.mark.parametrize("misbehaviour", ["silent", "mismatches_question"])
 def test_missing_or_mismatched_dns_response_is_a_timeout(names: FakeDns, tmp_path: Path, misbehaviour: str) -> None:
     setattr(names, misbehaviour, True)
     dns_target = Target(name="dns", url="dns://kubernetes.default.svc", expect="10.96.0.1")
-    assert outcomes(run(dns_target, names.resolver(tmp_path), duration_s=2)[1]) == {Outcome.TIMEOUT}
+    assert outcomes(run(dns_target, names.resolver(tmp_path), duration_s=2)[1]) == {ProbeOutcome.TIMEOUT}
 
 
 def test_dns_name_that_resolves_to_a_dead_pod_is_refused(
     serve: Callable[[bytes | None], int], names: FakeDns, tmp_path: Path
 ) -> None:
     target = http(serve(OK_RESPONSE), host="web.shop.svc")
-    assert outcomes(run(target, names.resolver(tmp_path))[1]) == {Outcome.OK}
+    assert outcomes(run(target, names.resolver(tmp_path))[1]) == {ProbeOutcome.OK}
     names.records["web.shop.svc"] = "127.0.0.99"  # nothing listens there
-    assert outcomes(run(target, names.resolver(tmp_path))[1]) == {Outcome.REFUSED}
+    assert outcomes(run(target, names.resolver(tmp_path))[1]) == {ProbeOutcome.REFUSED}
 
 
 def test_paused_prober_leaves_a_gap_and_no_outage(

@@ -17,7 +17,7 @@ import pytest
 
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from tests.chaos.fake_kubelet import ARCHITECTURE
 
 pytestmark = pytest.mark.integration(waits=True)
@@ -72,7 +72,7 @@ class Seen:
     connections: list[int] = field(default_factory=list)  # numbered in the order of their first requests
     cookies: list[str | None] = field(default_factory=list)
     bodies: list[bytes] = field(default_factory=list)
-    outcomes: list[Outcome] = field(default_factory=list)
+    outcomes: list[ProbeOutcome] = field(default_factory=list)
     log: str = ""
 
 
@@ -164,7 +164,7 @@ def test_four_connections_are_used_in_turn_whatever_their_responses_say(play: Pl
     chunked = raw(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n\r\n")
     seen = play([chunked, ERROR, OTHER_TEXT, reply("Connection: Keep-Alive", version="1.0"), *[OK] * 5], reuse=True)
     assert seen.connections == [0, 1, 2, 3, 0, 1, 2, 3, 0]
-    assert seen.outcomes == [Outcome.OK, Outcome.STATUS, Outcome.CONTENT, *[Outcome.OK] * 6]
+    assert seen.outcomes == [ProbeOutcome.OK, ProbeOutcome.STATUS, ProbeOutcome.CONTENT, *[ProbeOutcome.OK] * 6]
 
 
 @pytest.mark.parametrize(
@@ -181,26 +181,26 @@ def test_four_connections_are_used_in_turn_whatever_their_responses_say(play: Pl
 def test_connection_that_cannot_take_another_request_is_replaced_without_a_failure(play: Play, step: Step) -> None:
     seen = play([step, *[OK] * 8], reuse=True)
     assert seen.connections == [0, 1, 2, 3, 4, 1, 2, 3, 4]
-    assert set(seen.outcomes) == {Outcome.OK}
+    assert set(seen.outcomes) == {ProbeOutcome.OK}
 
 
 @pytest.mark.parametrize("sent", [b"", message()[:-2]], ids=["before the response", "in the body"])
 def test_kept_connection_that_is_cut_during_a_request_is_a_failure_and_no_retry(play: Play, sent: bytes) -> None:
     seen = play([*[OK] * POOL_SIZE, chain(raw(sent), cut), *[OK] * POOL_SIZE], reuse=True)
     assert seen.connections == [0, 1, 2, 3, 0, 1, 2, 3, 4]
-    assert seen.outcomes == [*[Outcome.OK] * POOL_SIZE, Outcome.CLOSED, *[Outcome.OK] * POOL_SIZE]
+    assert seen.outcomes == [*[ProbeOutcome.OK] * POOL_SIZE, ProbeOutcome.CLOSED, *[ProbeOutcome.OK] * POOL_SIZE]
 
 
 def test_kept_connection_that_times_out_is_a_failure_and_is_not_used_again(play: Play) -> None:
     seen = play([*[OK] * POOL_SIZE, wait(0), *[OK] * POOL_SIZE], reuse=True, timeout_s=0.3)
     assert seen.connections[::POOL_SIZE] == [0, 0, 4]
-    assert seen.outcomes[::POOL_SIZE] == [Outcome.OK, Outcome.TIMEOUT, Outcome.OK]
+    assert seen.outcomes[::POOL_SIZE] == [ProbeOutcome.OK, ProbeOutcome.TIMEOUT, ProbeOutcome.OK]
 
 
 def test_busy_slot_is_bypassed_and_keeps_its_connection(play: Play) -> None:
     seen = play([*[OK] * POOL_SIZE, chain(wait(0.6), OK), *[OK] * 2 * POOL_SIZE], reuse=True)
     assert seen.connections[::POOL_SIZE] == [0, 0, 4, 0]
-    assert set(seen.outcomes) == {Outcome.OK}
+    assert set(seen.outcomes) == {ProbeOutcome.OK}
 
 
 @pytest.mark.parametrize("reuse", [False, True])
@@ -258,14 +258,14 @@ def test_full_jar_drops_new_cookies_and_still_replaces_old_ones(play: Play) -> N
     large = [f"c{i}={'v' * 4000}" for i in range(40)]
     seen = play([SIGN_IN, sets(*large[:30]), sets(*large[30:]), sets("id=new", "c0="), OK], cookies=True)
     assert seen.cookies[2:] == [*["; ".join(["id=secret", *large[:4]])] * 2, "; ".join([*large[1:4], "id=new"])]
-    assert set(seen.outcomes) == {Outcome.OK}
+    assert set(seen.outcomes) == {ProbeOutcome.OK}
 
 
 def test_flood_of_small_cookies_stays_within_the_jar(play: Play) -> None:
     floods = [sets(*(f"c{i}-{j}={'v' * 20}" for j in range(2000))) for i in range(6)]
     seen = play([*floods, OK], cookies=True)
     assert JAR_BYTES - 100 < len(seen.cookies[-1] or "") <= JAR_BYTES
-    assert set(seen.outcomes) == {Outcome.OK}
+    assert set(seen.outcomes) == {ProbeOutcome.OK}
 
 
 def test_oversized_and_malformed_cookies_are_ignored(play: Play) -> None:
@@ -273,7 +273,7 @@ def test_oversized_and_malformed_cookies_are_ignored(play: Play) -> None:
     malformed = ["", ";", "=", "=1", "id", ";id=1", "id=\x01", "\x7f=1", "\0=1", ";" * 5000]
     seen = play([SIGN_IN, sets(*oversized, *malformed, "b=\xff;;=;max-age;max-age="), OK], cookies=True, reuse=True)
     assert seen.cookies[-1] == "id=secret; b=\xff"
-    assert set(seen.outcomes) == {Outcome.OK}
+    assert set(seen.outcomes) == {ProbeOutcome.OK}
 
 
 @pytest.mark.parametrize("url", ["tcp://db:5432", "grpc://api:9000", "dns://web.shop.svc"])

@@ -5,14 +5,14 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.history.latency import latency_quantiles, quantile, timeline
 
 
 def test_failed_probes_have_no_latency() -> None:
     samples = [
-        Sample.of("probe", 0, 0.0, 0.0, 0.01, Outcome.OK),
-        Sample.of("probe", 1, 0.05, 0.05, 1.05, Outcome.TIMEOUT),
+        Sample.of("probe", 0, 0.0, 0.0, 0.01, ProbeOutcome.OK),
+        Sample.of("probe", 1, 0.05, 0.05, 1.05, ProbeOutcome.TIMEOUT),
     ]
     assert latency_quantiles(samples).max_s == 0.01
     assert latency_quantiles(samples[1:]).p50_s is None
@@ -20,7 +20,9 @@ def test_failed_probes_have_no_latency() -> None:
 
 def test_timeline_counts_each_probe_once_relative_to_the_injection() -> None:
     samples = [
-        Sample.of("probe", i, i * 0.05, i * 0.05, i * 0.05 + 0.002, Outcome.REFUSED if 10 <= i < 14 else Outcome.OK)
+        Sample.of(
+            "probe", i, i * 0.05, i * 0.05, i * 0.05 + 0.002, ProbeOutcome.REFUSED if 10 <= i < 14 else ProbeOutcome.OK
+        )
         for i in range(20)
     ]
     rows = timeline(samples, zero=0.5)

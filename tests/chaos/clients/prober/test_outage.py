@@ -10,9 +10,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from evenkeel.chaos.clients.outages import (
+    MAX_IGNORED_GAP_S,
     NOT_SENT_REASON,
     REFERENCE_FAILED,
-    RESOLUTION_S,
     SUCCESS_THRESHOLD,
     Interval,
     Outage,
@@ -23,23 +23,23 @@ from evenkeel.chaos.clients.outages import (
     overlap,
     possible_outages,
 )
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 
 INTERVAL = 0.05
 no_deadline = settings(deadline=None)  # on a busy machine a deadline is a matter of luck
 
 
-def sample(seq: int, outcome: Outcome = Outcome.OK, late: float = 0.0, took: float = 0.004) -> Sample:
+def sample(seq: int, outcome: ProbeOutcome = ProbeOutcome.OK, late: float = 0.0, took: float = 0.004) -> Sample:
     due = seq * INTERVAL
     return Sample.of("probe", seq, due, due + late, due + late + took, outcome)
 
 
-def series(text: str, bad: Outcome = Outcome.REFUSED) -> list[Sample]:
+def series(text: str, bad: ProbeOutcome = ProbeOutcome.REFUSED) -> list[Sample]:
     """Return one sample per character of `text`.
 
     `.` succeeded, `x` failed, `s` was skipped by the prober, `c` came from a cache, and `_` has no record.
     """
-    outcomes = {".": Outcome.OK, "x": bad, "s": Outcome.SKIPPED, "c": Outcome.CACHED}
+    outcomes = {".": ProbeOutcome.OK, "x": bad, "s": ProbeOutcome.SKIPPED, "c": ProbeOutcome.CACHED}
     return [sample(i, outcomes[c]) for i, c in enumerate(text) if c != "_"]
 
 
@@ -80,7 +80,7 @@ def test_a_skipped_probe_is_neither_a_request_nor_a_failure() -> None:
 
 
 def test_timeout_during_a_prober_stall_is_not_counted() -> None:
-    timed_out = Sample.of("probe", 4, 0.2, 0.2, 1.2, Outcome.TIMEOUT)
+    timed_out = Sample.of("probe", 4, 0.2, 0.2, 1.2, ProbeOutcome.TIMEOUT)
     samples = [*series("...."), timed_out, *[sample(i) for i in range(30, 40)]]
     assert compute_outage(samples, INTERVAL).failed == 1
     excused = compute_outage(samples, INTERVAL, prober_stalls=[Interval(0.25, 1.19)])
@@ -91,7 +91,7 @@ def test_timeout_during_a_prober_stall_is_not_counted() -> None:
 def test_a_short_stall_does_not_excuse_a_long_timeout() -> None:
     samples = [
         *series("...."),
-        Sample.of("probe", 4, 0.2, 0.2, 1.2, Outcome.TIMEOUT),
+        Sample.of("probe", 4, 0.2, 0.2, 1.2, ProbeOutcome.TIMEOUT),
         *[sample(i) for i in range(5, 40)],
     ]
     assert compute_outage(samples, INTERVAL, prober_stalls=[Interval(0.3, 0.34)]).failed == 1
@@ -107,12 +107,15 @@ def test_failures_while_the_reference_target_fails_too_do_not_count() -> None:
 
 
 def test_reference_outage_also_excuses_probes_that_finished_early() -> None:
-    samples = [sample(i, outcome, late=-0.0009, took=0.0005) for i, outcome in enumerate([Outcome.OK, Outcome.STATUS])]
+    samples = [
+        sample(i, outcome, late=-0.0009, took=0.0005)
+        for i, outcome in enumerate([ProbeOutcome.OK, ProbeOutcome.STATUS])
+    ]
     assert compute_outage(samples, INTERVAL, reference=[Interval(0.04, 0.1)]).failed == 0
 
 
 def test_reference_outage_extends_to_its_next_successful_response() -> None:
-    slow_success = Sample.of("probe", 5, 0.25, 0.25, 0.45, Outcome.OK)
+    slow_success = Sample.of("probe", 5, 0.25, 0.25, 0.45, ProbeOutcome.OK)
     reference = [*series("...xx"), slow_success, *[sample(i) for i in range(6, 12)]]
     [reference_outage] = possible_outages(reference, compute_outage(reference, INTERVAL).windows)
     assert (reference_outage.start, reference_outage.end) == (pytest.approx(0.1), 0.45)
@@ -184,7 +187,7 @@ def test_failures_excused_by_the_reference_target_leave_a_gap() -> None:
 @given(st.text(alphabet=".x_", max_size=120), st.data())
 def test_bounds_hold_for_any_outcome_of_the_missing_probes(text: str, data: st.DataObject) -> None:
     text = f"....{text}...."
-    short = round(RESOLUTION_S / INTERVAL) - 1
+    short = round(MAX_IGNORED_GAP_S / INTERVAL) - 1
     assumed = re.sub(rf"(?<=([.x]))_{{1,{short}}}(?=\1)", lambda match: match[1] * len(match[0]), text)
     truth = "".join(data.draw(st.sampled_from(".x")) if c == "_" else c for c in assumed)
     measured = outage_for(text)
@@ -215,7 +218,8 @@ def test_stalls_are_detected_from_late_probes_of_any_target() -> None:
 def test_the_true_length_of_an_outage_lies_within_the_error_bar(begin: float, length: float, late: list[float]) -> None:
     end = begin + length
     samples = [
-        sample(i, Outcome.REFUSED if begin <= i * INTERVAL + late[i] < end else Outcome.OK, late[i]) for i in range(200)
+        sample(i, ProbeOutcome.REFUSED if begin <= i * INTERVAL + late[i] < end else ProbeOutcome.OK, late[i])
+        for i in range(200)
     ]
     outage = compute_outage(samples, INTERVAL, prober_stalls=find_stalls([samples]))
     if length > 2 * INTERVAL + 0.02:

@@ -21,7 +21,7 @@ from evenkeel.chaos.clients.outages import compute_outage, find_stalls
 from evenkeel.chaos.clients.prober.config import Config, Target
 from evenkeel.chaos.clients.prober.http import CACHE_HIT_HEADER_PATTERN
 from evenkeel.chaos.clients.prober.prober import Prober, ProberError
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample, SamplesError, read
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample, SamplesError, read
 from tests.chaos.clients.prober.local_server import LocalServer
 from tests.processes import is_running
 
@@ -52,7 +52,7 @@ def wait_for_exit(prober: Prober, within_s: float = 10.0) -> None:
         time.sleep(0.02)
 
 
-def outcomes(samples: list[Sample]) -> set[Outcome]:
+def outcomes(samples: list[Sample]) -> set[ProbeOutcome]:
     return {s.outcome for s in samples}
 
 
@@ -61,7 +61,7 @@ def outcomes(samples: list[Sample]) -> set[Outcome]:
 def test_probes_are_sent_on_schedule_over_new_connections(server: LocalServer, tmp_path: Path) -> None:
     samples = probe(tmp_path, 1.0, Target(name="t", url=server.url, interval_s=0.02))["t"]
     assert 40 <= len(samples) <= 60
-    assert outcomes(samples) == {Outcome.OK}
+    assert outcomes(samples) == {ProbeOutcome.OK}
     assert [s.seq for s in samples] == list(range(len(samples)))
     assert server.connections == len(samples)
 
@@ -75,7 +75,7 @@ def test_probes_send_cache_control_no_cache(server: LocalServer, tmp_path: Path)
 @pytest.mark.timed
 def test_connections_are_reused_when_configured(server: LocalServer, tmp_path: Path) -> None:
     samples = probe(tmp_path, 0.6, Target(name="t", url=server.url, interval_s=0.02, reuse=True))["t"]
-    assert outcomes(samples) == {Outcome.OK}
+    assert outcomes(samples) == {ProbeOutcome.OK}
     assert server.connections < 5
 
 
@@ -85,22 +85,22 @@ def test_a_target_that_hangs_does_not_stop_the_schedule(server: LocalServer, tmp
     server.mode = "hang"
     samples = probe(tmp_path, 1.0, Target(name="t", url=server.url, interval_s=0.02, timeout_s=0.3))["t"]
     assert 40 <= len(samples) <= 60
-    assert outcomes(samples) == {Outcome.TIMEOUT}
+    assert outcomes(samples) == {ProbeOutcome.TIMEOUT}
     assert all(0.25 < s.duration_s < 0.6 for s in samples if s.outcome.conclusive)
 
 
 @pytest.mark.parametrize(
     ("mode", "expected"),
     [
-        ("bad", Outcome.STATUS),
-        ("not-http", Outcome.PROTOCOL),
-        ("close", Outcome.CLOSED),
-        ("chunked", Outcome.OK),
-        ("cached", Outcome.CACHED),
+        ("bad", ProbeOutcome.STATUS),
+        ("not-http", ProbeOutcome.PROTOCOL),
+        ("close", ProbeOutcome.CLOSED),
+        ("chunked", ProbeOutcome.OK),
+        ("cached", ProbeOutcome.CACHED),
     ],
 )
 def test_each_kind_of_response_has_its_own_outcome(
-    server: LocalServer, tmp_path: Path, mode: str, expected: Outcome
+    server: LocalServer, tmp_path: Path, mode: str, expected: ProbeOutcome
 ) -> None:
     server.mode = mode
     samples = probe(tmp_path, 0.3, Target(name="t", url=server.url, timeout_s=LONG_TIMEOUT_S))["t"]
@@ -109,7 +109,7 @@ def test_each_kind_of_response_has_its_own_outcome(
 
 def test_a_closed_port_is_refused(tmp_path: Path) -> None:
     samples = probe(tmp_path, 0.3, Target(name="t", url="http://127.0.0.1:9/"))["t"]
-    assert outcomes(samples) == {Outcome.REFUSED}
+    assert outcomes(samples) == {ProbeOutcome.REFUSED}
 
 
 def test_each_write_has_a_unique_key(server: LocalServer, tmp_path: Path) -> None:
@@ -213,7 +213,7 @@ def test_samples_file_is_private_and_holds_no_secrets(server: LocalServer, tmp_p
     (tmp_path / "samples").touch(0o644)
     url = f"http://s3cr3t-user:s3cr3t-word@127.0.0.1:{server.port}/s?key=s3cr3t-query#s3cr3t"
     target = Target(name="t", url=url, headers={"X-Token": "s3cr3t-header"}, body="s3cr3t-body", method="POST")
-    assert outcomes(probe(tmp_path, 0.2, target)["t"]) == {Outcome.OK}
+    assert outcomes(probe(tmp_path, 0.2, target)["t"]) == {ProbeOutcome.OK}
     content = (tmp_path / "samples").read_bytes()
     assert b"s3cr3t" not in content
     assert f"http://127.0.0.1:{server.port}/s".encode() in content
@@ -241,11 +241,11 @@ def test_invalid_target_url_is_reported_without_its_password(tmp_path: Path, url
 
 
 @pytest.mark.parametrize(
-    ("expect", "expected"), [("ok", Outcome.OK), ("well", Outcome.CONTENT), ("k0", Outcome.CONTENT)]
+    ("expect", "expected"), [("ok", ProbeOutcome.OK), ("well", ProbeOutcome.CONTENT), ("k0", ProbeOutcome.CONTENT)]
 )
 @pytest.mark.parametrize("mode", ["good", "chunked"])
 def test_response_without_the_expected_text_is_a_content_failure(
-    server: LocalServer, tmp_path: Path, mode: str, expect: str, expected: Outcome
+    server: LocalServer, tmp_path: Path, mode: str, expect: str, expected: ProbeOutcome
 ) -> None:
     server.mode = mode
     target = Target(name="t", url=server.url, expect=expect, timeout_s=LONG_TIMEOUT_S)
@@ -344,5 +344,10 @@ def test_tcp_probe_outcome_depends_on_the_response_text(tmp_path: Path) -> None:
         server.shutdown()
         thread.join()
     actual = {name: outcomes(target_samples) for name, target_samples in samples.items()}
-    expected = {"good": Outcome.OK, "refused": Outcome.CONTENT, "gone": Outcome.CLOSED, "silent": Outcome.TIMEOUT}
+    expected = {
+        "good": ProbeOutcome.OK,
+        "refused": ProbeOutcome.CONTENT,
+        "gone": ProbeOutcome.CLOSED,
+        "silent": ProbeOutcome.TIMEOUT,
+    }
     assert actual == {name: {outcome} for name, outcome in expected.items()}

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample, SamplesError, Writer, read, stream
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample, SamplesError, Writer, read, stream
 
 TARGET = Target(name="GET /orders/{id}", url="http://127.0.0.1")
-SAMPLES = [Sample.of(TARGET.name, seq, seq, seq, seq + 0.5, outcome) for seq, outcome in enumerate(Outcome)]
+SAMPLES = [Sample.of(TARGET.name, seq, seq, seq, seq + 0.5, outcome) for seq, outcome in enumerate(ProbeOutcome)]
 
 
 def saved(folder: Path, *targets: Target) -> Path:
@@ -23,7 +23,7 @@ def saved(folder: Path, *targets: Target) -> Path:
 
 
 def test_no_inconclusive_or_failed_probe_is_a_successful_call() -> None:
-    assert [sample.outcome for sample in SAMPLES if sample.ok] == [Outcome.OK]
+    assert [sample.outcome for sample in SAMPLES if sample.ok] == [ProbeOutcome.OK]
 
 
 def test_a_brace_in_a_name_does_not_end_the_file(tmp_path: Path) -> None:

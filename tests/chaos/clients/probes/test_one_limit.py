@@ -7,7 +7,7 @@ import pytest
 from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.result import FAIL, PASS, Verdict, timestamp
@@ -20,7 +20,7 @@ TARGET = Target(name="app", url="http://web/", interval_s=0.1)
     ("limit_s", "failures", "verdict"), [(0, 0, PASS), (0, 1, FAIL), (0, 2, FAIL), (1, 1, PASS), (1, 15, FAIL)]
 )
 def test_probes_and_other_calls_agree_on_a_limit(limit_s: float, failures: int, verdict: Verdict) -> None:
-    outcomes = [Outcome.REFUSED if 30 <= n < 30 + failures else Outcome.OK for n in range(100)]
+    outcomes = [ProbeOutcome.REFUSED if 30 <= n < 30 + failures else ProbeOutcome.OK for n in range(100)]
     calls = [Sample.of("app", n, n / 10, n / 10, n / 10 + 0.001, outcome) for n, outcome in enumerate(outcomes)]
     outage = compute_outage(calls, TARGET.interval_s)
     period = outages.Period(start=2, end=10, format_timestamp=timestamp)
@@ -31,7 +31,7 @@ def test_probes_and_other_calls_agree_on_a_limit(limit_s: float, failures: int, 
 
 @pytest.mark.parametrize("pattern", ["x" * 30, "x.." * 10, "xx....." * 6, "x.x.x....x.x.x", "xx" + "." * 60 + "xxx"])
 def test_probes_and_other_calls_agree_on_the_length_of_an_outage(pattern: str) -> None:
-    outcomes = [Outcome.REFUSED if mark == "x" else Outcome.OK for mark in f"...{pattern}..."]
+    outcomes = [ProbeOutcome.REFUSED if mark == "x" else ProbeOutcome.OK for mark in f"...{pattern}..."]
     probes = [Sample.of("app", n, n / 10, n / 10, n / 10, outcome) for n, outcome in enumerate(outcomes)]
     calls = [Call(probe.name, probe.start, probe.duration_s, probe.error) for probe in probes]
     measured = compute_outage(probes, TARGET.interval_s), compute_outage(probes), compute_outage(calls)

@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from evenkeel.chaos.clients.traffic import outages
-from evenkeel.chaos.clients.traffic.recording import Recording, Request, Status, saturated_fraction
+from evenkeel.chaos.clients.traffic.recording import LocustRecording, Request, Status, saturated_fraction
 from evenkeel.chaos.result import Target, timestamp
 
 START = 10.0
@@ -22,7 +22,7 @@ def requests(every_s: float = 0.25, fails: Callable[[float], bool] = lambda _: F
 
 def measure(sent: list[Request], limit_s: float | None = 5.0, pending: float | None = None) -> Target:
     status = Status(END, 1, 0.0, 0.0, 0.0, [] if pending is None else [("GET /", pending)])
-    by_name = Recording(requests=sent, statuses=[status]).by_name(timeout_s=5.0)
+    by_name = LocustRecording(requests=sent, statuses=[status]).by_name(timeout_s=5.0)
     period = outages.Period(start=START, end=ROLLBACK, rollback=ROLLBACK, format_timestamp=timestamp)
     return outages.measure("GET /", by_name["GET /"], period, END, limit_s=limit_s, timeout_s=5.0)
 

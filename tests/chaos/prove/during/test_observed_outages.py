@@ -16,11 +16,11 @@ from evenkeel.base.result.measurement import with_measurements
 from evenkeel.base.result.model import State
 from evenkeel.chaos.checks import series
 from evenkeel.chaos.checks.attribution import find_disruptions
-from evenkeel.chaos.checks.series import Series
+from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.clients.outages import Interval, compute_outage
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
-from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation, Subject, period_of, results
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
+from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation, ObservedRequest, period_of, results
 from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
 from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result
@@ -50,14 +50,16 @@ WEB = Row(name="shop/web", workloads=["Deployment shop/web"], cells=CELLS, depen
 DB = Row(name="shop/db", workloads=["Deployment shop/db"], cells=CELLS)
 
 
-def samples(seconds: float, outcome: Callable[[float], Outcome]) -> Iterator[Sample]:
+def samples(seconds: float, outcome: Callable[[float], ProbeOutcome]) -> Iterator[Sample]:
     for seq in range(round(seconds / INTERVAL_S)):
         due = (seq + 0.5) * INTERVAL_S
         yield Sample.of("probe", seq, due, due, due + 0.001, outcome(due))
 
 
-def during(spans: Sequence[tuple[float, float]], outcome: Outcome = Outcome.REFUSED) -> Callable[[float], Outcome]:
-    return lambda at: outcome if any(start <= at < end for start, end in spans) else Outcome.OK
+def during(
+    spans: Sequence[tuple[float, float]], outcome: ProbeOutcome = ProbeOutcome.REFUSED
+) -> Callable[[float], ProbeOutcome]:
+    return lambda at: outcome if any(start <= at < end for start, end in spans) else ProbeOutcome.OK
 
 
 class Story:
@@ -103,15 +105,15 @@ class Story:
         self.node(at, node, unschedulable=True)
         self.replace(at + 0.1, old, node, new)
 
-    def observe(self, outcome: Callable[[float], Outcome], seconds: float = 200) -> list[Result]:
+    def observe(self, outcome: Callable[[float], ProbeOutcome], seconds: float = 200) -> list[Result]:
         disruptions = find_disruptions(self.history.episodes, self.history.losses, detection_s=40)
-        measured = Series(TARGET, 0.0, [period_of(each) for each in disruptions])
+        measured = OutageSeries(TARGET, 0.0, [period_of(each) for each in disruptions])
         for sample in samples(seconds, outcome):
             measured.add(sample)
         measured.finish(seconds)
         observation = Observation(
             period=Interval(0, seconds),
-            subjects=[Subject(WEB, TARGET, frozenset({DB.name}))],
+            subjects=[ObservedRequest(WEB, TARGET, frozenset({DB.name}))],
             series={TARGET.name: measured},
             disruptions=disruptions,
             rows={WEB.name: WEB, DB.name: DB},
@@ -230,7 +232,7 @@ def test_less_than_the_scenario_is_never_a_measured_ok(event: str) -> None:
 def test_a_gap_in_the_probes_is_neither_ok_nor_a_pass() -> None:
     story = Story()
     story.drain(10, "a", "web-1", "web-3")
-    experiments = story.observe(during([(10, 18)], Outcome.SKIPPED))
+    experiments = story.observe(during([(10, 18)], ProbeOutcome.SKIPPED))
     assert experiments[0].verdict is UNKNOWN
     assert measured_cells(experiments) == {}
 
@@ -257,7 +259,7 @@ def test_outages_that_were_not_all_kept_are_no_pass(limit_s: float | None, monke
 
 def test_slices_give_the_same_outages_as_all_samples_at_once() -> None:
     recorded = list(samples(1500, during([(9.5, 10.5), (19.9, 20.2), (100, 1300)])))
-    sliced = Series(TARGET, 0.0)
+    sliced = OutageSeries(TARGET, 0.0)
     for first, second in zip(recorded[::2], recorded[1::2], strict=True):
         sliced.add(second)
         sliced.add(first)
@@ -274,8 +276,8 @@ def test_memory_stops_growing_although_the_service_keeps_flapping(monkeypatch: p
     def peak_bytes(seconds: float) -> int:
         tracemalloc.start()
         try:
-            measured = Series(TARGET, 0.0)
-            for sample in samples(seconds, lambda at: Outcome.RESET if at % 2 < 0.5 else Outcome.OK):
+            measured = OutageSeries(TARGET, 0.0)
+            for sample in samples(seconds, lambda at: ProbeOutcome.RESET if at % 2 < 0.5 else ProbeOutcome.OK):
                 measured.add(sample)
             return tracemalloc.get_traced_memory()[1]
         finally:

@@ -7,29 +7,29 @@ from random import Random
 
 import pytest
 
-from evenkeel.chaos.checks.series import Series
+from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Outcome, Recording, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.clients.probes.merging import Merger, Witness
 
 TARGET = Target(name="service shop/web", url="http://10.0.0.1", interval_s=0.1)
-Pod = tuple[Witness, Recording]
+Pod = tuple[Witness, ProbeRecording]
 
 
 def pod(start: float, end: float, fails: Callable[[float], bool] = lambda at: False, *, lost: bool = False) -> Pod:
     due = [start + seq * TARGET.interval_s for seq in range(round((end - start) / TARGET.interval_s))]
     samples = [
-        Sample.of("probe", n, at, at, at + 0.001, Outcome.REFUSED if fails(at) else Outcome.OK)
+        Sample.of("probe", n, at, at, at + 0.001, ProbeOutcome.REFUSED if fails(at) else ProbeOutcome.OK)
         for n, at in enumerate(due)
     ]
     witness = Witness()
     if lost:
         witness.doubt(end, end + 10)
-    return witness, Recording(targets=[TARGET], samples={TARGET.name: samples})
+    return witness, ProbeRecording(targets=[TARGET], samples={TARGET.name: samples})
 
 
-def merged(*pods: Pod) -> Series:
-    merger, series = Merger([TARGET], 0.0), Series(TARGET, 1.0)
+def merged(*pods: Pod) -> OutageSeries:
+    merger, series = Merger([TARGET], 0.0), OutageSeries(TARGET, 1.0)
     for until in range(5, 101, 5):
         for sample in merger.merge(pods, until):
             series.add(sample)
@@ -37,7 +37,7 @@ def merged(*pods: Pod) -> Series:
     return series
 
 
-def seconds(series: Series) -> tuple[list[int], list[int]]:
+def seconds(series: OutageSeries) -> tuple[list[int], list[int]]:
     return [round(each.duration) for each in series.windows], [round(each.length) for each in series.holes]
 
 

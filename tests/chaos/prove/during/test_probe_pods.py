@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.timing.waiting import wait_until
-from evenkeel.chaos.checks.series import Series
+from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.clients.prober import sample
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import supervision
@@ -35,11 +35,11 @@ class Rig:
         with self.api.lock:
             return {each["metadata"]["name"]: each["spec"]["nodeName"] for each in self.api.list_objects(OWN_PODS)}
 
-    def start(self) -> Series:
+    def start(self) -> OutageSeries:
         self.pods.start()
-        return Series(self.target, time.monotonic())
+        return OutageSeries(self.target, time.monotonic())
 
-    def finish(self, series: Series) -> None:
+    def finish(self, series: OutageSeries) -> None:
         until = time.monotonic()
         self.pods.finish(until)
         assert not self.pods.ended_early

@@ -16,7 +16,7 @@ import msgspec
 from evenkeel.chaos.clients.prober import grpc, http
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.chaos.clients.prober.sample import Outcome, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.prober.transport import parse_address
 from evenkeel.kube.artifacts import cache, pypi
 from evenkeel.kube.artifacts.tools import ArtifactError, Progress
@@ -176,4 +176,4 @@ def parse_log(text: str, key: str, targets: Sequence[Target]) -> list[LogLine]:
 
 def _parse_sample(probe: str, targets: Sequence[Target]) -> Sample:
     target, seq, outcome, status, due, sent, ended = map(int, probe.split(","))
-    return Sample.of(targets[target].name, seq, due / 1e6, sent / 1e6, ended / 1e6, Outcome(outcome), status)
+    return Sample.of(targets[target].name, seq, due / 1e6, sent / 1e6, ended / 1e6, ProbeOutcome(outcome), status)
