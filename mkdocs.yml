@@ -38,8 +38,10 @@ nav:
       - how-to/install.md
       - how-to/audit-a-repository.md
       - how-to/environments.md
+      - how-to/review-a-change.md
       - how-to/test-on-kind.md
       - how-to/audit-a-cluster.md
+      - how-to/predict-a-drain.md
       - how-to/upgrade.md
       - how-to/policy.md
       - how-to/fix.md
@@ -51,7 +53,9 @@ nav:
       - how-to/load.md
       - how-to/nodes.md
       - how-to/scheduled-runs.md
+      - how-to/evidence.md
       - how-to/lab.md
+      - how-to/troubleshooting.md
   - Reference:
       - reference/controls.md
       - reference/faults.md
