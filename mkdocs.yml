@@ -47,9 +47,14 @@ nav:
       - how-to/fix.md
       - how-to/dependencies.md
       - how-to/pytest.md
+      - how-to/own-controls.md
       - how-to/addresses.md
       - how-to/prove.md
+      - how-to/one-fault.md
+      - how-to/observe.md
+      - how-to/lost-writes.md
       - how-to/probes.md
+      - how-to/prometheus.md
       - how-to/load.md
       - how-to/nodes.md
       - how-to/scheduled-runs.md
@@ -60,6 +65,7 @@ nav:
       - reference/controls.md
       - reference/faults.md
       - reference/fault-support.md
+      - reference/weaknesses.md
       - reference/policy-keys.md
       - reference/profiles.md
       - reference/access.md

@@ -92,7 +92,7 @@ def test_the_projects_file_pattern_does_not_hide_the_built_in_controls(project: 
 
 
 def test_the_guide_shows_the_example() -> None:
-    guide = (EXAMPLE.parents[1] / "docs" / "how-to" / "pytest.md").read_text()
+    guide = (EXAMPLE.parents[1] / "docs" / "how-to" / "own-controls.md").read_text()
     assert indent((EXAMPLE / "test_team_label.py").read_text().partition('"""\n\n')[2], "    ") in guide
 
 
