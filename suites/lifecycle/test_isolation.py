@@ -45,9 +45,7 @@ def test_environments_are_isolated(workloads: Workloads, snapshot: Snapshot, pro
         has_namespace = not all(workload.unplaced for workload in members)
         if has_namespace:
             message = f"{len(members)} workload(s) run in the default namespace: give each environment its own"
-            expect(
-                subject, namespace != isolation.DEFAULT_SERVICE_ACCOUNT, message, path="metadata.name", value=namespace
-            )
+            expect(subject, namespace != "default", message, path="metadata.name", value=namespace)
         unprotected = isolation.workloads_without_ingress_policy(snapshot, namespace, members)
         if unprotected:
             message = (

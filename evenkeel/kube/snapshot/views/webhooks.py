@@ -51,21 +51,3 @@ def selects_any_pod(webhook: Webhook, namespace: str, snapshot: Snapshot) -> boo
     """Return whether the webhook's objectSelector matches a pod of the namespace, or None if no pod is known there."""
     pods = snapshot.list_in_namespace(Pod, namespace)
     return any(selectors.matches_or_absent(webhook.object_selector, pod.labels) for pod in pods) if pods else None
-
-
-def self_blocking_webhooks(snapshot: Snapshot) -> dict[tuple[str, str], tuple[WebhookConfiguration, Webhook]]:
-    """Return the webhooks with failurePolicy Fail that intercept pod creation in their own namespace.
-
-    The keys are the (namespace, name) of each webhook's Service. The caller must still check the objectSelector. Call
-    this through `Snapshot.derive`.
-
-    Source: Kubernetes documentation, "Dynamic Admission Control".
-    """
-    by_service: dict[tuple[str, str], tuple[WebhookConfiguration, Webhook]] = {}
-    for configuration, _, webhook in snapshot.derive(all_webhooks):
-        service = webhook.client_config.service
-        if service is None or webhook.failure_policy != "Fail" or webhook.match_conditions:
-            continue
-        if intercepts_pod_creation(webhook) and selects_namespace(webhook, service.namespace, snapshot):
-            by_service[service.key] = configuration, webhook
-    return by_service
