@@ -31,9 +31,9 @@ nav:
   - Home: index.md
   - first-week.md
   - Tutorials:
+      - tutorial/first-weakness.md
       - tutorial/first-tests.md
       - tutorial/first-audit.md
-      - tutorial/prove-an-application.md
   - How-to guides:
       - how-to/install.md
       - how-to/audit-a-repository.md
@@ -73,6 +73,7 @@ nav:
       - reference/reports.md
       - reference/run-json.md
       - reference/exit-codes.md
+      - reference/known-limits.md
       - reference/limits.md
       - reference/reference-architecture.md
       - reference/statements.md

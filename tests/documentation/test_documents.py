@@ -11,6 +11,9 @@ from xml.etree import ElementTree
 import click
 import pytest
 import typer
+import yaml
+
+from tests.documentation import tutorial
 
 pytestmark = pytest.mark.integration
 
@@ -112,3 +115,17 @@ def test_the_tutorial_quotes_real_output(monkeypatch: pytest.MonkeyPatch) -> Non
         output = CliRunner().invoke(build_app([]), shlex.split(command), env={"COLUMNS": "120"}).output
         for line in filter(None, map(str.strip, quoted.splitlines())):
             assert line in output, f"{command}: {line}"
+
+
+def test_the_tutorial_on_kind_starts_from_the_example_chart() -> None:
+    example = ROOT / "examples" / "first-chart"
+    files = {str(path.relative_to(example)): path.read_text() for path in example.rglob("*.yaml")}
+    assert files
+    assert files.items() <= tutorial.files("first-weakness.md").items()
+
+
+def test_the_nightly_job_of_the_tutorial_runs_its_last_command() -> None:
+    *_, last_command, workflow = tutorial.steps("first-weakness.md")
+    assert isinstance(last_command, tutorial.Command)
+    assert isinstance(workflow, tutorial.File)
+    assert {"run": last_command.line} in yaml.safe_load(workflow.text)["jobs"]["evenkeel"]["steps"]

@@ -10,7 +10,7 @@ import pytest
 from evenkeel.kube.clusters import versions
 from evenkeel.lab.systems import redis
 from tests.documentation import tutorial
-from tests.examples.availability import DIRECTORY, FAILURES, MODULES, sources
+from tests.examples.availability import DIRECTORY, FAILURES, MODULES, TUTORIAL, sources
 
 
 def test_the_lab_runs_every_module() -> None:
@@ -24,7 +24,7 @@ def test_there_are_twenty_examples_of_at_most_25_lines() -> None:
 
 
 def test_only_the_public_module_is_imported() -> None:
-    texts = [tutorial.FILES["test_web.py"], *(file.read_text() for file in DIRECTORY.rglob("*.py"))]
+    texts = [tutorial.files(TUTORIAL)["test_web.py"], *(file.read_text() for file in DIRECTORY.rglob("*.py"))]
     nodes = [node for text in texts for node in ast.walk(ast.parse(text))]
     imported = {alias.name for node in nodes if isinstance(node, ast.Import) for alias in node.names}
     imported |= {node.module or "" for node in nodes if isinstance(node, ast.ImportFrom)}
@@ -32,7 +32,7 @@ def test_only_the_public_module_is_imported() -> None:
 
 
 def test_the_lab_has_every_image() -> None:
-    texts = [tutorial.FILES["web.yaml"], *(file.read_text() for file in DIRECTORY.rglob("values.yaml"))]
+    texts = [tutorial.files(TUTORIAL)["web.yaml"], *(file.read_text() for file in DIRECTORY.rglob("values.yaml"))]
     images = set(re.findall(r"image: (\S+)", "".join(texts)))
     assert images == {versions.IMAGES["agnhost"], versions.IMAGES["etcd"], redis.IMAGE.reference}
 
@@ -44,11 +44,11 @@ def test_an_expected_failure_names_one_line(variant: str) -> None:
         assert sum(code in line for line in sources(module)[test]) == 1
 
 
-def test_the_readme_begins_with_an_example() -> None:
-    first_screen = (DIRECTORY.parents[1] / "README.md").read_text().splitlines()[:25]
+def test_the_readme_quotes_an_example() -> None:
     example = sources("database")["test_another_member_takes_over_from_a_frozen_leader"]
-    assert "\n".join(example) in "\n".join(first_screen)
+    assert "\n".join(example) in (DIRECTORY.parents[1] / "README.md").read_text()
 
 
 def test_every_fenced_block_of_the_tutorial_is_saved_or_run() -> None:
-    assert tutorial.TEXT.count("```") == 2 * (len(tutorial.FILES) + tutorial.TEXT.count("```sh"))
+    text = (tutorial.PAGES / TUTORIAL).read_text()
+    assert text.count("```") == 2 * (len(tutorial.files(TUTORIAL)) + text.count("```sh"))

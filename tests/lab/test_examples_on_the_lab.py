@@ -33,7 +33,7 @@ from evenkeel.lab.systems import redis, volumes
 from evenkeel.testing import eventually
 from tests import programs
 from tests.documentation import tutorial
-from tests.examples.availability import DIRECTORY, FAILURES, MODULES
+from tests.examples.availability import DIRECTORY, FAILURES, MODULES, TUTORIAL
 from tests.lab.killing import steady
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="examples"), pytest.mark.usefixtures("broken_workload")]
@@ -122,18 +122,19 @@ def run(lab: Lab, environment: dict[str, str], tmp_path: Path) -> Run:
 
 
 def test_the_tutorial_ends_as_it_says(lab: Lab, environment: dict[str, str], tmp_path: Path) -> None:
-    for name, text in tutorial.FILES.items():
-        (tmp_path / name).write_text(text)
     context, _ = kubeconfig.contexts(lab.kubeconfig)
     try:
-        for line in tutorial.COMMANDS:
-            command, _, summary = line.replace(tutorial.CONTEXT, context).partition("  # ")
+        for step in tutorial.steps(TUTORIAL):
+            if isinstance(step, tutorial.File):
+                step.save(tmp_path)
+                continue
+            command = step.line.replace("kind-tutorial", context)
             result = subprocess.run(
                 shlex.split(command), cwd=tmp_path, env=environment, stdout=subprocess.PIPE, text=True, timeout=600
             )
             sys.stdout.write(result.stdout)
-            assert result.returncode == ("failed" in summary), command
-            assert summary in result.stdout.splitlines()[-1]
+            assert result.returncode == ("failed" in step.outcome), command
+            assert step.outcome in result.stdout.splitlines()[-1]
         assert re.search(r"^> +assert calls.failed == 0\nE +(AssertionError: )?assert [1-9]", result.stdout, re.M)
     finally:
         kubectl(lab.spec, ["delete", "namespace", "tutorial", "--ignore-not-found"])

@@ -3,9 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
-import shutil
-import subprocess
 import tarfile
 import zipfile
 from pathlib import Path
@@ -17,12 +14,11 @@ from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.inside import build
 from evenkeel.kube.artifacts import products
 from evenkeel.model.software.catalogue import PRODUCTS
+from tests.packaging.wheels import ROOT, build_wheel, check_output, run
 
 pytestmark = pytest.mark.integration
 
 
-ROOT = Path(__file__).parents[2]
-SOURCES = ("evenkeel", "suites", "experiments", "loadtests", "fixtures", "reports/templates")
 MANIFEST = """
 apiVersion: apps/v1
 kind: Deployment
@@ -34,32 +30,6 @@ spec:
     metadata: {labels: {app: cart}}
     spec: {containers: [{name: cart, image: "registry.example/cart:1.2"}]}
 """
-
-
-def run(*arguments: str | Path, cwd: Path, **environment: str) -> subprocess.CompletedProcess[str]:
-    inherited = {
-        k: v for k, v in os.environ.items() if not k.startswith(("EVENKEEL_", "PYTEST_", "PYTHON", "VIRTUAL_ENV"))
-    }
-    return subprocess.run(arguments, cwd=cwd, env=inherited | environment, capture_output=True, text=True, check=False)
-
-
-def check_output(*arguments: str | Path, cwd: Path, **environment: str) -> str:
-    result = run(*arguments, cwd=cwd, **environment)
-    assert result.returncode == 0, f"{' '.join(map(str, arguments))}\n{result.stdout}{result.stderr}"
-    return result.stdout
-
-
-def build_wheel(source: Path, **environment: str) -> Path:
-    """Build the wheel from a source distribution of a copy in `source`, so that nothing is left in the checkout."""
-    for name in SOURCES:
-        shutil.copytree(ROOT / name, source / name, ignore=shutil.ignore_patterns("__pycache__"))
-    for name in ("pyproject.toml", "setup.py", "MANIFEST.in", "README.md", "LICENSE"):
-        shutil.copy(ROOT / name, source)
-    built = run(find_uv_bin(), "build", "--verbose", "--out-dir", source / "dist", source, cwd=source, **environment)
-    assert built.returncode == 0, built.stderr[-3000:]
-    (source / "build.log").write_text(built.stderr)
-    (file,) = (source / "dist").glob("*.whl")
-    return file
 
 
 @pytest.fixture(scope="module")

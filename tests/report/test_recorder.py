@@ -19,7 +19,7 @@ CONFTEST = """
     import pytest
 
     from evenkeel.report.stash import HEADER_KEY
-    from evenkeel.report.writer import Header
+    from evenkeel.report.writer import RunHeader
 
     def pytest_addoption(parser):
         parser.addoption("--run-dir", dest="evenkeel_run_dir")
@@ -27,7 +27,7 @@ CONFTEST = """
         parser.addoption("--strict-verdicts", dest="evenkeel_strict_verdicts", action="store_true")
 
     def pytest_configure(config):
-        config.stash[HEADER_KEY] = Header(
+        config.stash[HEADER_KEY] = RunHeader(
             cluster={"name": "toy", "provider": "lab", "nodes": [{"name": "master-1", "role": "control-plane"}]},
             profile={"name": "lab", "values": {"min_replicas": 2}},
         )

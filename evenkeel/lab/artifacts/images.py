@@ -38,6 +38,8 @@ def recipes(artifacts: Artifacts) -> list[Recipe]:
 
     tools = {f"/usr/sbin/{name}": File(source=programs[name]) for name in ("nft", "conntrack")}
     tools |= shared_libraries(artifacts, programs["nft"], programs["conntrack"])
+    shell = {f"/bin/{name}": File(source=programs[name].resolve()) for name in ("sh", "sleep")}
+    shell |= shared_libraries(artifacts, programs["sh"], programs["sleep"])
     return [
         by_path("kube-apiserver", "kube-apiserver"),
         by_path("kube-controller-manager", "kube-controller-manager"),
@@ -67,7 +69,7 @@ def recipes(artifacts: Artifacts) -> list[Recipe]:
         ),
         Recipe(
             reference=references["agnhost"],
-            files={"/agnhost": built("agnhost")},
+            files={"/agnhost": built("agnhost"), **shell},  # the official image is based on Alpine, so it has a shell
             links={"/agnhost-2": "agnhost"},
             directories={**TMP, "/uploads": 0o755},
             entrypoint=("/agnhost",),

@@ -18,6 +18,8 @@ PROGRAMS = {
     **dict.fromkeys(("ip", "socat", "tc"), "-V"),
     "containerd-shim-runc-v2": "-v",
     "haproxy": "-vv",
+    "sh": "-c :",
+    "sleep": "0",
     **dict.fromkeys(("runsv", "runsvdir", "sv"), ""),
 }
 # Text that a program's output must contain. For other programs, exit status 0 is enough.

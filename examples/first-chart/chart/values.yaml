@@ -1,0 +1,2 @@
+readinessProbe:
+  exec: {command: ["true"]}

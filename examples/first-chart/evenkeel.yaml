@@ -1,0 +1,4 @@
+environments:
+  staging: {chart: chart, namespace: shop}
+probes:
+  shop/web: [{path: /hostname}]
